@@ -1,5 +1,4 @@
-# Berth: `make help` lists what can be done. A fresh machine needs Python 3.11 or newer; the end-to-end and conformance
-# tests need Go as well (they build the real Kubernetes control plane once, from its modules).
+# `make help` lists the targets. `make run` and `make test` need only Python 3.11 or newer; CONTRIBUTING.md has the rest.
 SHELL := /bin/bash
 PYTHON ?= python3
 VENV := .venv
@@ -9,22 +8,40 @@ PROFILE ?=
 SEED ?= 1
 NODES ?= 5
 PARALLEL ?= 2
+PORT := 10259
+SETS ?= 300
+FAULTS ?= 1000
+FUZZ_SECONDS ?= 60
+KUBERNETES ?= 1.31 1.32 1.33 1.34 1.35 1.36
 COMPILED := hatch_build.py scheduler/kernels/_compiled.c
 PIP_FLAGS := --disable-pip-version-check --quiet
+LOCK := uv pip compile --quiet --universal --python-version 3.11 --generate-hashes --no-emit-index-url --no-header \
+	--no-annotate --upgrade
+
+# Only a KUBECONFIG on make's command line selects a cluster: an exported one may well name production.
+# The shell expands the value, so it may contain spaces and quotes. zsh and sh leave a "~" after "=" to us.
+override CLUSTER :=
+ifeq ($(origin KUBECONFIG),command line)
+ifneq ($(KUBECONFIG),)
+override CLUSTER := "$${KUBECONFIG/\#\~\//$$HOME/}"
+endif
+endif
 
 .DEFAULT_GOAL := help
 .PHONY: help run venv dev test check lint format types contracts unit conformance e2e tools cluster cluster-down kind \
-	bench bench-micro bench-previous sessions coverage lock manifests krew image clean
+	bench bench-micro bench-previous sessions coverage lock manifests krew image clean \
+	test-all test-older prerequisites smoke chaos fuzz kind-down workloads
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "; print "usage: make TARGET [NAME=VALUE ...]\n"} \
 	  /^[a-z0-9-]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 run: $(VENV)/.run ## schedule deploy/examples in process; with KUBECONFIG=FILE schedule that cluster
-ifdef KUBECONFIG
-	$(BIN)/berth run --kubeconfig "$(KUBECONFIG)" --leader-elect=false --secure-port 0 -v 2
+ifdef CLUSTER
+	@exec $(BIN)/berth run --kubeconfig $(CLUSTER) --authentication-kubeconfig $(CLUSTER) \
+	  --authorization-kubeconfig $(CLUSTER) --bind-address 127.0.0.1 --secure-port $(PORT) -v 2
 else
-	@$(BIN)/berth demo deploy/examples
+	@$(BIN)/berth demo
 endif
 
 venv: $(VENV)/.run ## make .venv with the `berth` command
@@ -43,7 +60,32 @@ $(VENV)/.dev: requirements-dev.lock $(VENV)/.run
 	$(BIN)/pip install $(PIP_FLAGS) --require-hashes -r requirements-dev.lock
 	@touch $@
 
-test: check unit conformance-few e2e bench-previous ## everything: lint, types, contracts, unit, property, conformance, end to end
+$(VENV)/.fuzz: requirements-fuzz.lock $(VENV)/.dev
+	$(BIN)/pip install $(PIP_FLAGS) --require-hashes -r requirements-fuzz.lock
+	@touch $@
+
+test: check unit ## lint, types, unit and property tests, recorded conformance; needs only Python
+
+test-all: prerequisites test ## also live conformance, end-to-end tests and the oldest supported Kubernetes
+	$(MAKE) -j1 tools conformance-few e2e test-older bench-previous KUBERNETES=1.31
+
+prerequisites: $(VENV)/.dev
+	bash .ci/prerequisites $(BIN)/python
+
+test-older: $(VENV)/.dev ## the smoke suite on older API servers (KUBERNETES="1.31 1.34"; default: 1.31 to 1.36)
+	for version in $(KUBERNETES); do \
+	  echo "Kubernetes $$version"; \
+	  BERTH_E2E_KUBERNETES=$$version $(BIN)/pytest e2e/test_smoke.py e2e/test_watches.py -k "smoke or current" || exit; \
+	done
+
+smoke: $(VENV)/.run ## check the Berth that runs in the cluster of KUBECONFIG=FILE
+	@$(BIN)/python -m e2e.smoke --kubeconfig $(or $(CLUSTER),$(error name the cluster: make smoke KUBECONFIG=FILE))
+
+chaos: $(VENV)/.dev ## FAULTS=1000 random faults (SEED=1) against two replicas, with an independent checker
+	$(BIN)/python -m e2e.chaos --faults $(FAULTS) --seed $(SEED)
+
+fuzz: $(VENV)/.fuzz ## fuzz each parser and the C kernels for FUZZ_SECONDS=60 (Linux, gcc with sanitizers)
+	$(BIN)/python -m e2e.fuzz --seconds $(FUZZ_SECONDS)
 
 check: lint types contracts ## lint, types and import contracts
 
@@ -77,11 +119,13 @@ coverage: $(VENV)/.dev ## Go coverage of kube-scheduler's plugins by the generat
 sessions: $(VENV)/.dev ## Berth through all sessions recorded with kube-scheduler (a minute each; PARALLEL=2)
 	$(BIN)/python -m e2e.sessions check --parallel $(PARALLEL)
 
-e2e: $(VENV)/.dev tools ## end to end, on the real etcd and kube-apiserver
-	@# Two schedulers on one machine: a test that was disturbed is run once more, alone; what fails twice has failed.
-	$(BIN)/pytest e2e || { echo "once more, what failed:"; $(BIN)/pytest e2e --last-failed --last-failed-no-failures none; }
+workloads: $(VENV)/.dev ## SETS=300 generated sets of workloads: simulated pods against those of the real controllers
+	$(BIN)/python -m e2e.workloads --sets $(SETS) --seed $(SEED)
 
-tools: $(VENV)/.dev ## build etcd, kube-apiserver, kube-scheduler, ... (once, some 10 to 20 minutes)
+e2e: $(VENV)/.dev tools ## end to end, on the real etcd and kube-apiserver
+	$(BIN)/pytest e2e
+
+tools: $(VENV)/.dev ## build etcd, kube-apiserver, kube-scheduler, ... (once; over half an hour on two cores)
 	$(BIN)/python -m e2e.tools build
 
 cluster: $(VENV)/.dev ## leave a real control plane running, with NODES=5 hollow nodes and a kubeconfig
@@ -90,8 +134,11 @@ cluster: $(VENV)/.dev ## leave a real control plane running, with NODES=5 hollow
 cluster-down: $(VENV)/.dev ## end it
 	$(BIN)/python -m e2e.controlplane down --dir .cluster
 
-kind: $(VENV)/.dev ## the same in kind, where Docker is: image, chart and all
+kind: $(VENV)/.dev ## install or update Berth in a four-node kind cluster and run the smoke suite (needs Docker)
 	$(BIN)/python -m e2e.kind up
+
+kind-down: $(VENV)/.dev ## delete the kind cluster
+	$(BIN)/python -m e2e.kind down
 
 bench: $(VENV)/.dev ## Berth and kube-scheduler side by side on the real API server; the results also in build/bench.json
 	$(BIN)/python -m e2e.perf.bench --stages --json build/bench.json
@@ -103,12 +150,10 @@ bench-previous: $(VENV)/.dev ## the scheduling cycle alone against the previous 
 	$(BIN)/python -m e2e.perf.previous
 
 lock: ## pin the newest versions that pyproject.toml allows (needs uv)
-	uv pip compile --quiet --universal --python-version 3.11 --generate-hashes --no-emit-index-url --no-header \
-	  --no-annotate --upgrade pyproject.toml -o requirements.lock
-	uv pip compile --quiet --universal --python-version 3.11 --generate-hashes --no-emit-index-url --no-header \
-	  --no-annotate --upgrade --group build -o requirements-build.lock
-	uv pip compile --quiet --universal --python-version 3.11 --generate-hashes --no-emit-index-url --no-header \
-	  --no-annotate --upgrade pyproject.toml --group dev -o requirements-dev.lock
+	$(LOCK) pyproject.toml -o requirements.lock
+	$(LOCK) --group build -o requirements-build.lock
+	$(LOCK) pyproject.toml --group dev -o requirements-dev.lock
+	$(LOCK) --group fuzz -o requirements-fuzz.lock
 
 manifests: $(VENV)/.dev ## render charts/berth into deploy/berth.yaml
 	"$$($(BIN)/python -m e2e.tools path helm)" template berth charts/berth --namespace kube-system \

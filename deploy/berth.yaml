@@ -26,14 +26,14 @@ spec:
       additionalPrinterColumns:
         - name: Scheduler
           type: string
-          description: The profile that it is about.
+          description: The name of the profile that this resource overrides.
           jsonPath: .spec.schedulerName
         - name: Mode
           type: string
           jsonPath: .spec.mode
         - name: Accepted
           type: string
-          description: Whether it is valid, and no older one is about the same profile.
+          description: Whether it is valid and no older SchedulerProfile targets the same profile.
           jsonPath: .status.conditions[?(@.type=="Accepted")].status
         - name: Active
           type: string
@@ -41,11 +41,11 @@ spec:
           jsonPath: .status.conditions[?(@.type=="Active")].status
         - name: Compared
           type: integer
-          description: Decisions that were taken in shadow.
+          description: Number of decisions compared in shadow mode.
           jsonPath: .status.shadow.compared
         - name: Different
           type: integer
-          description: How many of them differ from what was done.
+          description: Number of compared decisions that differ from the active profile's.
           jsonPath: .status.shadow.different
         - name: Reason
           type: string
@@ -58,9 +58,8 @@ spec:
         openAPIV3Schema:
           type: object
           description: >-
-            A profile of a Berth scheduler, in the place of the one of the same schedulerName in its configuration file. It
-            changes weights and plugins between two decisions, without a restart. Deleting it brings the file's profile
-            back.
+            SchedulerProfile overrides the profile with the same schedulerName in Berth's configuration file. Weights
+            and plugins change between two decisions, without a restart. Deleting it restores the file's profile.
           required: [spec]
           properties:
             apiVersion:
@@ -72,8 +71,8 @@ spec:
             spec:
               type: object
               description: >-
-                A profile as a KubeSchedulerConfiguration (kubescheduler.config.k8s.io/v1) has it, which stands in for the
-                file's as a whole, and how to go by it.
+                A KubeSchedulerConfiguration (kubescheduler.config.k8s.io/v1) profile, which replaces the file's profile
+                entirely, and the mode to run it in.
               required: [schedulerName]
               x-kubernetes-validations:
                 - rule: self.schedulerName == oldSelf.schedulerName
@@ -86,36 +85,36 @@ spec:
                 schedulerName:
                   type: string
                   description: >-
-                    The profile of the configuration file that this one stands in for. A scheduler without a profile of
-                    this name takes no notice.
+                    The name of the profile to override. A scheduler without a profile of this name ignores the
+                    resource.
                   minLength: 1
                   maxLength: 253
                 mode:
                   type: string
                   description: >-
-                    Active: Pods are placed by this profile. Shadow: each decision is taken by this profile as well, at the
-                    same moment, without consequences, and status says what would be different.
+                    Active: this profile schedules Pods. Shadow: this profile recomputes decisions on the same cluster
+                    state, without side effects, and status reports the differences.
                   enum: [Active, Shadow]
                   default: Active
                 shadow:
                   type: object
-                  description: How to try it; for mode Shadow.
+                  description: Options for mode Shadow.
                   properties:
                     samplePercentage:
                       type: integer
                       description: >-
-                        How many of the decisions to compare (default 100). However many they are, a shadow takes no more
-                        than a tenth of a CPU.
+                        Percentage of decisions to compare (default 100). A shadow profile uses at most a tenth of a
+                        CPU, whatever the value.
                       minimum: 1
                       maximum: 100
                     examples:
                       type: integer
-                      description: How many of the last differences status has (default 5).
+                      description: Number of recent differences to report in status (default 5).
                       minimum: 0
                       maximum: 20
                 percentageOfNodesToScore:
                   type: integer
-                  description: How many of the nodes are scored, in percent; 0 is adaptive. The file's global value if absent.
+                  description: Percentage of nodes to score; 0 is adaptive. Defaults to the file's global value.
                   minimum: 0
                   maximum: 100
                 plugins:
@@ -160,7 +159,7 @@ spec:
                     postBind: *set
                 pluginConfig:
                   type: array
-                  description: Arguments of plugins; what is absent has its default.
+                  description: Plugin arguments. Omitted arguments take their defaults.
                   maxItems: 64
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [name]
@@ -177,17 +176,17 @@ spec:
                         x-kubernetes-preserve-unknown-fields: true
             status:
               type: object
-              description: Written by the scheduler that leads.
+              description: The observed state, written by the leader.
               properties:
                 observedGeneration:
                   type: integer
                   format: int64
-                  description: The generation that all of this is about.
+                  description: The generation that this status describes.
                 conditions:
                   type: array
                   description: >-
-                    Accepted: valid, or which field is not. Active: whether Pods are placed by it. Shadowing: whether it is
-                    being compared.
+                    Accepted: whether the spec is valid; the message names invalid fields. Active: whether it schedules
+                    Pods. Shadowing: whether it is being compared with the active profile.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
@@ -213,7 +212,7 @@ spec:
                 accepted:
                   type: object
                   description: >-
-                    The last generation that was valid. It stays in force while a later one is not, also over restarts.
+                    The last valid generation. It stays in use while a later one is invalid, even across restarts.
                   properties:
                     generation:
                       type: integer
@@ -225,36 +224,38 @@ spec:
                       x-kubernetes-preserve-unknown-fields: true
                 shadow:
                   type: object
-                  description: What this profile has decided in shadow, since it was last changed or the scheduler began.
+                  description: Shadow mode results since the profile last changed or the scheduler started.
                   properties:
                     observed:
                       type: integer
                       format: int64
-                      description: Decisions of the profile that is in force.
+                      description: Number of decisions made by the active profile.
                     compared:
                       type: integer
                       format: int64
-                      description: Those that were taken in shadow as well.
+                      description: Number of decisions recomputed by this profile.
                     failed:
                       type: integer
                       format: int64
-                      description: Those that could not be compared; lastFailure says why.
+                      description: Number of decisions that could not be compared; see lastFailure.
                     same:
                       type: integer
                       format: int64
-                      description: The chosen node is among the best here, or no node fits for either.
+                      description: >-
+                        Number of decisions where the chosen node is among this profile's best, or neither profile finds
+                        a feasible node.
                     different:
                       type: integer
                       format: int64
                     verdicts:
                       type: object
-                      description: How the decisions compare.
+                      description: Number of compared decisions by verdict.
                       additionalProperties:
                         type: integer
                         format: int64
                     differences:
                       type: array
-                      description: The plugins behind the differences, those with most first.
+                      description: The plugins that cause the differences, most frequent first.
                       items:
                         type: object
                         properties:
@@ -265,7 +266,7 @@ spec:
                             format: int64
                     examples:
                       type: array
-                      description: The last differences, the latest first.
+                      description: Recent differences, newest first.
                       items:
                         type: object
                         properties:
@@ -280,10 +281,10 @@ spec:
                             type: string
                           chosen:
                             type: string
-                            description: Where the Pod went; absent if nowhere.
+                            description: The node that the active profile chose, if any.
                           best:
                             type: array
-                            description: Where it would go, up to five of the nodes that tie.
+                            description: Up to five of the nodes that tie for best under this profile.
                             items:
                               type: string
                           ties:
@@ -292,7 +293,7 @@ spec:
                           lead:
                             type: integer
                             format: int64
-                            description: Points that the best have over the chosen node.
+                            description: The score difference between the best nodes and the chosen node.
                           points:
                             type: object
                             description: The lead by plugin.
@@ -373,6 +374,8 @@ data:
       resourceLock: leases
       resourceName: berth
       resourceNamespace: kube-system
+    clientConnection:
+      qps: 1000
     percentageOfNodesToScore: 100
     profiles:
     - schedulerName: berth
@@ -640,7 +643,7 @@ spec:
         app.kubernetes.io/component: scheduler
         app.kubernetes.io/managed-by: Helm
       annotations:
-        checksum/config: b5eae4c4b794a8b5d18692e45f6b45fac2870cd823f622b228609d51f4fb9f36
+        checksum/config: d15e456c80fcef28e6ab9b70d9a5153718bf5e412fdc24fabe243203ceec2e34
     spec:
       serviceAccountName: berth
       automountServiceAccountToken: true

@@ -106,6 +106,11 @@ class Berth:
         return self._process.log.read_text(errors="replace")
 
     @property
+    def pid(self) -> int:
+        """The process id."""
+        return self._process.pid
+
+    @property
     def running(self) -> bool:
         """Whether it has not ended yet."""
         return self._process.running

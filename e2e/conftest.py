@@ -7,13 +7,17 @@ import itertools
 from typing import TYPE_CHECKING, Any
 
 import pytest
+import pytest_asyncio
 
 from e2e import berth, rivals, tools
-from e2e.controlplane import ControlPlane, HollowKubelet
+from e2e.chart import Helm
+from e2e.controlplane import ControlPlane, HollowKubelet, Options
 from e2e.page.browser import BrowserError, find_browser, running_browser
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from collections.abc import AsyncIterator, Callable, Iterator
+
+    from playwright.async_api import Browser
 
 _NEEDS = {
     "control_plane": ("etcd", "kube-apiserver", "kube-scheduler", "kubectl"),
@@ -26,6 +30,10 @@ _NEEDS = {
     "with_kube_scheduler": ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"),
     "session_programs": ("sessions", "etcd", "kube-apiserver"),
     "helm": ("helm",),
+    "kubectl": ("kubectl",),
+    "complete_cluster": (*tools.CONTROL_PLANE, "kubectl"),
+    "chaos_programs": ("etcd", "kube-apiserver"),
+    "volcano_cluster": ("etcd", "kube-apiserver"),
 }
 _names = itertools.count(1)
 
@@ -39,7 +47,7 @@ def pytest_collection_finish(session: pytest.Session) -> None:
     try:
         if "browser" in fixtures:
             find_browser()
-        tools.ensure(needed)
+        tools.ensure(map(Options().program, needed))
     except (tools.ToolError, BrowserError) as error:
         pytest.exit(f"the end-to-end tests can't run: {error}", returncode=1)
 
@@ -50,11 +58,11 @@ def _no_loop_of_the_main_thread() -> None:
     asyncio.set_event_loop(None)
 
 
-@pytest.fixture(scope="module")
-def browser() -> Iterator[str]:
-    """A Chromium without a window, for the tests of one module, as it is never quite idle; where it takes commands."""
-    with running_browser() as address:
-        yield address
+@pytest_asyncio.fixture(scope="module", loop_scope="module")
+async def browser() -> AsyncIterator[Browser]:
+    """A headless Chromium for one module, whose tests need `pytest.mark.asyncio(loop_scope="module")`."""
+    async with running_browser() as chromium:
+        yield chromium
 
 
 @pytest.fixture(scope="session")
@@ -93,6 +101,15 @@ def contested() -> Iterator[ControlPlane]:
         yield cluster
 
 
+@pytest.fixture(scope="module")
+def complete_cluster() -> Iterator[ControlPlane]:
+    """A cluster to install Berth in: controllers, kube-scheduler and three hollow nodes."""
+    with ControlPlane(Options(kube_controller_manager=True, kube_scheduler=True)) as cluster:
+        cluster.add_nodes(3)
+        with HollowKubelet(cluster.api):
+            yield cluster
+
+
 @pytest.fixture(scope="session")
 def oracle() -> None:
     """Asked for by tests that run kube-scheduler's code on single decisions, so that it is built in time."""
@@ -114,9 +131,9 @@ def session_programs() -> None:
 
 
 @pytest.fixture(scope="session")
-def helm() -> str:
-    """The path of helm."""
-    return str(tools.binary("helm"))
+def helm(tmp_path_factory: pytest.TempPathFactory) -> Helm:
+    """Real helm with a home directory of its own."""
+    return Helm(str(tools.binary("helm")), tmp_path_factory.mktemp("helm"))
 
 
 @pytest.fixture(scope="session")

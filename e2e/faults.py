@@ -10,7 +10,7 @@ import json
 import ssl
 import threading
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final, Self
 from urllib.parse import urlsplit
 
@@ -63,13 +63,15 @@ class Refusal:
 class Fault:
     """What becomes of the first ``times`` requests whose method and path match one of ``patterns``.
 
-    A pattern is like ``POST */pods/web-*/binding``; a star stands for anything.
+    A pattern is like ``POST */pods/web-*/binding``; a star stands for anything. ``bodies`` are those of the failed
+    requests, for a test that delivers them late.
     """
 
     patterns: tuple[str, ...]
     outcome: Refusal | str
     times: int = 1
     hits: int = 0
+    bodies: list[bytes] = field(default_factory=list)
 
     @property
     def passes_on(self) -> bool:
@@ -221,6 +223,8 @@ class _Conversation:
             method, target, _ = request.split(" ")
             asked = f"{method} {target.partition('?')[0]}"
             fault = self._proxy.fault_for(asked)
+            if fault is not None:
+                fault.bodies.append(body)
             if (
                 fault is None
                 or fault.outcome == CUT_AFTER

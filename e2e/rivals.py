@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from e2e import berth
+from e2e.barriers import wait_for_nodes
 from e2e.berth import Berth
 from e2e.controlplane import ControlPlane, Options, wait_until
 from e2e.faults import FaultyApiServer
@@ -47,8 +48,13 @@ def control_plane() -> Iterator[ControlPlane]:
 
 
 @contextmanager
-def behind_proxy(cluster: ControlPlane, name: str, profile: str = "") -> Iterator[tuple[FaultyApiServer, int]]:
-    """One of the two, behind a proxy, and with that scheduler name; gives the proxy and the port it serves at."""
+def behind_proxy(
+    cluster: ControlPlane, name: str, profile: str = "", **fields: Any
+) -> Iterator[tuple[FaultyApiServer, int]]:
+    """One of the two, behind a proxy, and with that scheduler name; gives the proxy and the port it serves at.
+
+    `fields` are added to its KubeSchedulerConfiguration.
+    """
     if name == OURS:
         kubeconfig = cluster.kubeconfig_for_service_account(berth.NAMESPACE, berth.ACCOUNT)
     else:
@@ -57,12 +63,12 @@ def behind_proxy(cluster: ControlPlane, name: str, profile: str = "") -> Iterato
     files = (cluster.directory / "server.crt", cluster.directory / "server.key")
     with FaultyApiServer(kubeconfig, *files) as proxy, ExitStack() as stack:
         if name == OURS:
-            config = berth.configuration(profiles=profiles)
+            config = berth.configuration(profiles=profiles, **fields)
             running = Berth(cluster, name="berth-behind-proxy", config=config, kubeconfig=proxy.kubeconfig)
             yield proxy, stack.enter_context(running).port
             return
         connection = {"kubeconfig": str(proxy.kubeconfig), "qps": 5000, "burst": 5000}
-        process = cluster.start_kube_scheduler({"clientConnection": connection, "profiles": profiles})
+        process = cluster.start_kube_scheduler({"clientConnection": connection, "profiles": profiles, **fields})
         stack.callback(cluster.stop_component, "kube-scheduler")
         flag = "--secure-port="
         yield proxy, next(int(part.removeprefix(flag)) for part in process.command if part.startswith(flag))
@@ -189,6 +195,7 @@ def staged(
             (node,) = cluster.add_nodes(1, prefix=f"node-{name}-{number}", resources={f"example.com/{space}": "2"})
             stage = Stage(cluster=cluster, proxy=proxy, scheduler=SCHEDULERS[name], namespace=space, node=node)
             made.setdefault(case, {})[name] = stage
+    wait_for_nodes(cluster, node, *(SCHEDULERS[name] for name in proxies))
     yield made
     for stages in made.values():
         for stage in stages.values():

@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from e2e.berth import ACCOUNT, NAMESPACE, Berth, pod
+from e2e.barriers import wait_for_nodes, wait_for_permission
+from e2e.berth import ACCOUNT, NAMESPACE, Berth, placements, pod
 from e2e.controlplane import wait_until
 
 if TYPE_CHECKING:
@@ -36,6 +37,8 @@ def may_patch(control_plane: ControlPlane, annotating: Berth, namespace: str) ->
     control_plane.api.apply(
         {"apiVersion": version, "kind": "RoleBinding", "metadata": metadata, "roleRef": role, "subjects": [subject]}
     )
+    user = f"system:serviceaccount:{NAMESPACE}:{ACCOUNT}"
+    wait_for_permission(control_plane, user, verb="patch", resource="pods", namespace=namespace)
 
 
 def annotations(cluster: ControlPlane, namespace: str, name: str) -> dict[str, Any]:
@@ -50,7 +53,7 @@ def test_without_the_right_pods_are_bound_and_the_log_says_what_is_missing(
     (node,) = add_nodes(1, cpu="4")
     control_plane.api.create(pod("a", emptied))
     wait_until("the complaint", lambda: "annotateDecisions.enabled" in annotating.log)
-    assert control_plane.api.get(f"/api/v1/namespaces/{emptied}/pods/a")["spec"]["nodeName"] == node
+    assert wait_until("the bind", lambda: placements(control_plane, emptied)["a"]) == node
     assert annotations(control_plane, emptied, "a") == {}
 
 
@@ -59,6 +62,7 @@ def test_bound_and_waiting_pods_are_annotated_once(
     control_plane: ControlPlane, annotating: Berth, add_nodes: Callable[..., list[str]], emptied: str
 ) -> None:
     (node,) = add_nodes(1, cpu="4")
+    wait_for_nodes(control_plane, node, "berth")
     control_plane.api.create(pod("large", emptied, cpu="9"))
     control_plane.api.create(pod("small", emptied))
     wait_until(

@@ -11,10 +11,10 @@ import pytest
 import yaml
 
 from e2e.chart import CHART, ROOT, VALUES, Helm, Object, Objects, configuration, container, one, pod_template
-from scheduler.app.profile_watch import GROUP, PLURAL
 from scheduler.client import kinds
-from scheduler.metrics import component, config_specs, scheduler_metrics, specs
+from scheduler.metrics import component, config_specs, reliability_specs, scheduler_metrics, specs
 from scheduler.metrics.instruments import Spec
+from scheduler.operator.watch import GROUP, PLURAL
 from scheduler.version import __version__
 
 if TYPE_CHECKING:
@@ -24,11 +24,6 @@ EVERYTHING = VALUES["everything"]
 READ = frozenset({"get", "list", "watch"})
 
 each_values_file = pytest.mark.parametrize("values", VALUES.values(), ids=VALUES.keys())
-
-
-@pytest.fixture(scope="module", name="helm")
-def real_helm(helm: str, tmp_path_factory: pytest.TempPathFactory) -> Helm:
-    return Helm(helm, tmp_path_factory.mktemp("helm"))
 
 
 def identities(objects: Objects) -> Counter[tuple[str, str, str]]:
@@ -113,6 +108,7 @@ def test_the_default_configuration_schedules_berth_on_all_nodes_under_a_lease(he
         "apiVersion": "kubescheduler.config.k8s.io/v1",
         "kind": "KubeSchedulerConfiguration",
         "percentageOfNodesToScore": 100,
+        "clientConnection": {"qps": 1000},
         "leaderElection": {
             "leaderElect": True,
             "leaseDuration": "15s",
@@ -177,6 +173,9 @@ def test_flags_are_rendered_from_values(helm: Helm) -> None:
         "-v=4",
         "--scheduler-profiles",
         "--annotate-decisions",
+        "--volcano-conf=/etc/berth/volcano-scheduler.conf",
+        "--volcano-scheduler-name=berth-batch",
+        "--volcano-operator=auto",
         "--feature-gates=NodeDeclaredFeatures=true",
         "--kube-api-burst=200",
         "--profiling=false",
@@ -230,7 +229,7 @@ def test_the_dashboard_and_the_rules_ask_for_metrics_that_exist(helm: Helm) -> N
     expressions = [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
     expressions += [rule["expr"] for rule in rules]
     recorded = {rule["record"] for rule in rules if "record" in rule}
-    modules = (specs, config_specs, scheduler_metrics, component)
+    modules = (specs, config_specs, reliability_specs, scheduler_metrics, component)
     known = {value.name for module in modules for value in vars(module).values() if isinstance(value, Spec)}
     for expression in expressions:
         for name in re.findall(r"([a-z_:]+)\{", expression):
@@ -238,7 +237,25 @@ def test_the_dashboard_and_the_rules_ask_for_metrics_that_exist(helm: Helm) -> N
                 assert re.sub(r"_(bucket|sum|count)$", "", name) in known, expression
 
 
+@pytest.mark.parametrize("version", ["1.31.0", "1.31.4-eks-2d5f260", "1.34.3", "1.37.2"])
+def test_supported_kubernetes_versions_are_accepted(helm: Helm, version: str) -> None:
+    assert helm.render("--kube-version", version) == helm.render()
+
+
+def test_the_notes_explain_how_to_build_the_image_unless_one_is_given(helm: Helm) -> None:
+    install = ["install", "berth", str(CHART), "--dry-run=client"]
+    notes = helm(*install).partition("NOTES:")[2]
+    assert f'docker build -t "$IMAGE:{__version__}" .' in notes
+    assert f'docker push "$IMAGE:{__version__}"' in notes
+    assert '--set image.repository="$IMAGE"' in notes
+    assert "docker" not in helm(*install, "--set", "image.repository=registry.example/berth")
+
+
 # What is refused
+
+
+def test_kubernetes_before_1_31_is_rejected(helm: Helm) -> None:
+    assert "requires kubeVersion" in helm.refusal("--kube-version", "1.30.9")
 
 
 @pytest.mark.parametrize(

@@ -23,11 +23,6 @@ EXAMPLES = ROOT / "deploy" / "examples"
 each_values_file = pytest.mark.parametrize("values", VALUES.values(), ids=VALUES.keys())
 
 
-@pytest.fixture(scope="module", name="helm")
-def real_helm(helm: str, tmp_path_factory: pytest.TempPathFactory) -> Helm:
-    return Helm(helm, tmp_path_factory.mktemp("helm"))
-
-
 @pytest.mark.timeout(900)  # kube-scheduler may have to be built first
 @each_values_file
 def test_kube_scheduler_reads_the_configuration(

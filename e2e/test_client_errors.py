@@ -61,7 +61,8 @@ def nomination_of(stage: Stage) -> str:
 
 def told_when_bound(stage: Stage, *others: str) -> dict[str, Any]:
     """All that can be seen of the pod, and of others, once it is bound."""
-    wait_until(f"{stage.scheduler}: it is bound", partial(node_of, stage))
+    # After a gateway error Berth waits 30 s for the bind to land before it schedules the pod again.
+    wait_until(f"{stage.scheduler}: it is bound", partial(node_of, stage), timeout=90.0)
     stage.wait_event("it", "Scheduled")
     names = ("it", *others)
     return {
@@ -258,7 +259,12 @@ def use_volume(stage: Stage, storage_class: str, outcome: Refusal | str) -> None
     if storage_class == LOCAL:
         path = f"/api/v1/persistentvolumes/{stage.namespace}"
         wait_until("it is available", lambda: stage.cluster.api.get(path)["status"].get("phase") == "Available")
-    stage.create(stage.pod("it", volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]))
+    volumes = [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]
+    # Pods and claims arrive over separate watches. A pod that is too large reaches the filters once the claim is known.
+    stage.create(stage.pod("probe", units="3", volumes=volumes))
+    wait_until("the claim is known", lambda: any("Insufficient" in event["note"] for event in stage.events("probe")))
+    stage.delete("probe")
+    stage.create(stage.pod("it", volumes=volumes))
 
 
 @pytest.fixture(scope="module")

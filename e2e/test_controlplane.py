@@ -166,7 +166,8 @@ class TestResident:
         state = resident.up(directory, 1, 1, frozenset())
         os.kill(state.pid, signal.SIGKILL)
         wait_until("all have ended", lambda: not any(_lives(pid) for pid in state.processes.values()))
-        assert resident.running(directory) is None
+        # The children are killed when the thread that started them exits; the lock is held until the last thread does.
+        wait_until("the lock is released", lambda: resident.running(directory) is None)
 
 
 class TestTemporaryFolder:

@@ -10,8 +10,10 @@ import sys
 from typing import TYPE_CHECKING, Any
 
 import pytest
+import yaml
 
 from e2e import tools
+from e2e.barriers import wait_for_nodes, wait_for_permission
 from e2e.berth import ROOT, Berth, configuration, placements, pod
 from e2e.controlplane import wait_until
 from e2e.forwarding import ForwardingNode
@@ -22,13 +24,7 @@ if TYPE_CHECKING:
 
     from e2e.controlplane import ControlPlane
 
-ELECTION = {
-    "leaderElect": True,
-    "resourceName": "berth",
-    "leaseDuration": "4s",
-    "renewDeadline": "3s",
-    "retryPeriod": "500ms",
-}
+ELECTION = {"leaderElect": True, "resourceName": "berth"}
 LEASE = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/berth"
 RBAC = "rbac.authorization.k8s.io"
 pytestmark = pytest.mark.usefixtures("rights")
@@ -42,7 +38,7 @@ def explained(control_plane: ControlPlane, rights: None, kubelet_stand_in: None)
         Berth(control_plane, name="explained", config=configuration(leaderElection=ELECTION)) as berth,
     ):
         node.stand_for("kube-system", "berth-explained-0", berth.port, hostname=socket.gethostname())
-        wait_until("a leader", lambda: holder(control_plane))
+        wait_until("a leader", lambda: "Scheduling pods of" in berth.log, timeout=60)
         yield berth
         control_plane.api.delete("/api/v1/namespaces/kube-system/pods/berth-explained-0", grace=0)
         control_plane.api.delete(LEASE)
@@ -63,6 +59,9 @@ def bind(cluster: ControlPlane, user: dict[str, str]) -> None:
         cluster.api.apply(
             {"apiVersion": f"{RBAC}/v1", "kind": kind, "metadata": metadata, "roleRef": reference, "subjects": [user]}
         )
+    name = f"system:serviceaccount:{user['namespace']}:{user['name']}" if "namespace" in user else user["name"]
+    wait_for_permission(cluster, name, verb="get", path="/explain/v1/overview")
+    wait_for_permission(cluster, name, verb="list", resource="pods", namespace="kube-system")
 
 
 def allow(cluster: ControlPlane, user: dict[str, str], rule: dict[str, Any], *, everywhere: bool = False) -> None:
@@ -97,6 +96,7 @@ def run(kubeconfig: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
 def test_a_user_with_a_client_certificate_is_told_why_a_pod_is_where_it_is(
     control_plane: ControlPlane, explained: Berth, emptied: str, nodes: list[str]
 ) -> None:
+    wait_for_nodes(control_plane, nodes[0], "berth")
     control_plane.api.create(pod("web-1", emptied))
     wait_until("web-1 to be bound", lambda: placements(control_plane, emptied).get("web-1"))
     node = placements(control_plane, emptied)["web-1"]
@@ -118,6 +118,7 @@ def test_a_user_with_a_token_is_told_what_a_pod_waits_for(
     control_plane.api.create(account)
     bind(control_plane, {"kind": "ServiceAccount", "name": "robot", "namespace": emptied})
     kubeconfig = control_plane.kubeconfig_for_service_account(emptied, "robot")
+    wait_for_nodes(control_plane, nodes[0], "berth")
     control_plane.api.create(pod("big-1", emptied, cpu="900"))
 
     def waits() -> bool:
@@ -125,7 +126,7 @@ def test_a_user_with_a_token_is_told_what_a_pod_waits_for(
         assert told.returncode == 0, told.stderr
         return "NodeResourcesFit" in told.stdout
 
-    wait_until("big-1 to be turned down", waits)
+    wait_until("big-1 to be rejected", waits)
     told = run(kubeconfig, "explain", "pod", "big-1", "-n", emptied)
     assert told.returncode == 0, told.stderr
     assert f"{emptied}/big-1 is pending" in told.stdout
@@ -202,3 +203,55 @@ def test_the_same_as_a_kubectl_plugin(
     assert (told.returncode, told.stdout) == (0, "No pods are waiting.\n"), told.stderr
     helped = subprocess.run([*command[:3], "--help"], capture_output=True, text=True, check=False, env=env, timeout=60)
     assert helped.stdout.startswith("usage: kubectl berth pending")
+
+
+def impersonating(kubeconfig: Path, target: Path, fields: dict[str, Any]) -> Path:
+    config = yaml.safe_load(kubeconfig.read_text())
+    config["users"][0]["user"].update(fields)
+    target.write_text(yaml.safe_dump(config))
+    return target
+
+
+def test_a_team_sees_only_its_own_pods_also_when_impersonated(
+    control_plane: ControlPlane, explained: Berth, emptied: str, nodes: list[str], tmp_path: Path, request
+) -> None:
+    api, team = control_plane.api, {"kind": "Group", "apiGroup": RBAC, "name": "team"}
+    for rule in api.get(f"/apis/{RBAC}/v1/namespaces/kube-system/roles/kube-system:berth:explain")["rules"]:
+        allow(control_plane, team, rule)
+    allow(
+        control_plane, team, {"nonResourceURLs": [f"/explain/v1/pods/{emptied}/*"], "verbs": ["get"]}, everywhere=True
+    )
+    bind(control_plane, person("boss"))
+    targets = {
+        "apiGroups": ["", "authentication.k8s.io"],
+        "resources": ["users", "groups", "uids", "userextras/a.io/b"],
+    }
+    allow(control_plane, person("boss"), {**targets, "verbs": ["impersonate"]}, everywhere=True)
+    boss = control_plane.kubeconfig("boss")
+    fields = {"as": "tom", "as-uid": "7", "as-groups": ["a", "team", "z"], "as-user-extra": {"a.io/b": ["1", "2"]}}
+
+    control_plane.create_namespace("other-team")
+    foreign, blocked = pod("confidential", "other-team"), pod("blocked", emptied)
+    for one in (foreign, blocked):
+        one["spec"]["containers"][0]["ports"] = [{"containerPort": 80, "hostPort": 8080}]
+        one["spec"]["nodeSelector"] = {"kubernetes.io/hostname": nodes[0]}
+    wait_for_nodes(control_plane, nodes[0], "berth")
+    api.create(foreign)
+    request.addfinalizer(lambda: api.delete("/api/v1/namespaces/other-team/pods/confidential", grace=0))
+    wait_until("the foreign pod to be bound", lambda: placements(control_plane, "other-team").get("confidential"))
+    api.create(blocked)
+    api.create(pod("placed", emptied))
+    wait_until("the team's pod to be bound", lambda: placements(control_plane, emptied).get("placed"))
+
+    def explain(kubeconfig: Path, name: str) -> str:
+        result = run(kubeconfig, "explain", "pod", f"{emptied}/{name}", "-o", "json")
+        assert result.returncode == 0, result.stderr
+        return result.stdout
+
+    assert "held by other-team/confidential" in explain(boss, "blocked")
+    for member in (control_plane.kubeconfig("tom", ("team",)), impersonating(boss, tmp_path / "config", fields)):
+        assert json.loads(explain(member, "placed"))["compared"]
+        advice = explain(member, "blocked")
+        assert "held by (hidden)" in advice
+        assert "confidential" not in advice
+        assert "other-team" not in advice

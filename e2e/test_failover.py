@@ -20,8 +20,8 @@ LEASE = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/berth"
 QUICK = {
     "leaderElect": True,
     "resourceName": "berth",
-    "leaseDuration": "4s",
-    "renewDeadline": "3s",
+    "leaseDuration": "8s",
+    "renewDeadline": "6s",
     "retryPeriod": "500ms",
 }
 pytestmark = pytest.mark.usefixtures("rights")

@@ -101,7 +101,7 @@ class TestSchedulerProfiles:
             put(control_plane, "packing", **PACKING)
             assert conditions(control_plane, "packing") == {
                 "Accepted": ("True", "Valid", "generation 1 is valid"),
-                "Active": ("True", "Running", 'profile "berth" is this one'),
+                "Active": ("True", "Running", 'profile "berth" uses this SchedulerProfile'),
             }
             assert place(control_plane, namespace, "packed-1") == full
             told = wait_until("its event", lambda: events(control_plane, "default", "packing"))
@@ -110,7 +110,7 @@ class TestSchedulerProfiles:
             assert "finalizers" not in found
             assert "annotations" not in found
             control_plane.api.delete(f"{PROFILES}/packing")
-            wait_until("the file's profile to be back", lambda: "is now the one of the configuration" in berth.log)
+            wait_until("the file's profile to be back", lambda: "now comes from the configuration file" in berth.log)
             assert place(control_plane, namespace, "spread-2") == empty
 
     def test_an_invalid_change_names_the_field_and_changes_nothing(
@@ -141,7 +141,7 @@ class TestSchedulerProfiles:
             assert conditions(control_plane, "three")["Accepted"] == (
                 "False",
                 "Conflict",
-                'spec.schedulerName: SchedulerProfile "one", which is older, is about profile "berth"',
+                'spec.schedulerName: SchedulerProfile "one", which is older, targets profile "berth"',
             )
             control_plane.api.delete(f"{PROFILES}/one")
             wait_until("the newer to take its place", lambda: conditions(control_plane, "three")["Active"][0] == "True")
@@ -208,11 +208,11 @@ def test_a_changed_file_is_taken_up_and_a_bad_one_is_not(
         given = yaml.safe_load(file.read_text())
         assert place(control_plane, namespace, "spread-1") == empty
         replace(file, {**given, "profiles": [{"schedulerName": "berth", **PACKING}], "parallelism": 8})
-        wait_until("the file to be taken up", lambda: "followed.yaml is in force; changed profiles: berth" in berth.log)
-        assert "takes effect at the next start only: parallelism" in berth.log
+        wait_until("the file to be taken up", lambda: "followed.yaml is active; changed profiles: berth" in berth.log)
+        assert "takes effect only after a restart: parallelism" in berth.log
         assert place(control_plane, namespace, "packed-1") == full
         replace(file, {**given, "profiles": [{"schedulerName": "berth", "plugin": {}}]})
-        wait_until("the file to be refused", lambda: "followed.yaml is refused" in berth.log)
+        wait_until("the file to be refused", lambda: "followed.yaml is rejected" in berth.log)
         assert 'unknown field "profiles[0].plugin", did you mean "plugins"?' in berth.log
         assert place(control_plane, namespace, "packed-2") == full
 

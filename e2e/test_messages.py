@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from e2e.barriers import wait_for_nodes
 from e2e.berth import Berth, events, pod
 from e2e.controlplane import wait_until
 
@@ -64,19 +65,22 @@ def schedulers(control_plane: ControlPlane, rights: None) -> Iterator[None]:
     kind = {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass"}
     control_plane.api.apply({**kind, "metadata": {"name": PATIENT}, "value": 0, "preemptionPolicy": "Never"})
     control_plane.start_kube_scheduler()
-    with Berth(control_plane):
-        yield
-    control_plane.stop_component("kube-scheduler")
+    try:
+        with Berth(control_plane):
+            yield
+    finally:
+        control_plane.stop_component("kube-scheduler")
 
 
 @pytest.fixture
-def cluster(add_nodes: Callable[..., list[str]]) -> None:
+def cluster(control_plane: ControlPlane, schedulers: None, add_nodes: Callable[..., list[str]]) -> None:
     """Four nodes that differ in what keeps pods off them."""
-    add_nodes(1, cpu="2", labels={LABEL: "a"})
+    (node,) = add_nodes(1, cpu="2", labels={LABEL: "a"})
     add_nodes(
         1, cpu="2", labels={LABEL: "b"}, taints=[{"key": "example.com/for", "value": "x", "effect": "NoSchedule"}]
     )
     add_nodes(2, cpu="4", unschedulable=True)
+    wait_for_nodes(control_plane, node, "berth", "default-scheduler")
 
 
 @pytest.mark.usefixtures("schedulers", "cluster")

@@ -72,6 +72,14 @@ BY_CHANCE = (
     'scheduler_plugin_execution_duration_seconds_*"PreEnqueue"*status="Unschedulable*',
     'scheduler_queueing_hint_execution_duration_seconds_*plugin="NodeAffinity"*',
 )
+#: client-go writes each event from its own goroutine. If the patch for a repeat overtakes the first write, it gets 404
+#: and creates the event, and one of the two creations gets 409. Only kube-scheduler may show these on its own.
+EVENT_RACE = (
+    'rest_client_requests_total{code="404",host="SERVER",method="PATCH"}',
+    'rest_client_requests_total{code="409",host="SERVER",method="POST"}',
+)
+_BACKOFF = 6
+"""Seconds of backoff, so that the preemptor is still in it when its victim is gone: PopFromBackoffQ is counted."""
 _QUIET = 8
 _FLUSH = 1.0
 """Seconds between the times at which kube-scheduler takes over what it has measured."""
@@ -198,7 +206,7 @@ def shown(contested: ControlPlane) -> dict[str, str]:
     let_read_metrics(contested)
     texts = {}
     for name in (THEIRS, OURS):
-        with behind_proxy(contested, name, PROFILE) as (proxy, port):
+        with behind_proxy(contested, name, PROFILE, podInitialBackoffSeconds=_BACKOFF) as (proxy, port):
             work(contested, proxy, name)
             texts[name] = settled(contested, port)
         clear(contested, name)
@@ -220,7 +228,7 @@ def test_metrics_of_both_are_of_the_same_types(shown: dict[str, str]) -> None:
 def test_both_show_the_same_series(shown: dict[str, str]) -> None:
     ours, theirs = (series(shown[name]) for name in (OURS, THEIRS))
     missing, more = theirs - ours, ours - theirs
-    assert sorted(missing - matching(missing, [*NOT_THERE, *BY_CHANCE])) == []
+    assert sorted(missing - matching(missing, [*NOT_THERE, *BY_CHANCE, *EVENT_RACE])) == []
     assert sorted(more - matching(more, ["berth_*", *BY_CHANCE])) == []
 
 

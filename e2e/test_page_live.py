@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from e2e.barriers import wait_for_nodes
 from e2e.berth import ROOT, Berth, placements, pod
 from e2e.controlplane import wait_until
 from e2e.page.browser import new_page
@@ -22,7 +23,7 @@ if TYPE_CHECKING:
 
     from e2e.controlplane import ControlPlane
 
-pytestmark = pytest.mark.usefixtures("rights")
+pytestmark = [pytest.mark.usefixtures("rights"), pytest.mark.asyncio(loop_scope="module")]
 
 
 @asynccontextmanager
@@ -52,26 +53,31 @@ async def test_the_page_shows_what_the_scheduler_did_with_a_users_rights(
     nodes: list[str],
     browser: str,
 ) -> None:
+    wait_for_nodes(control_plane, nodes[0], "berth")
     control_plane.api.create(pod("web-1", emptied))
     control_plane.api.create(pod("big-1", emptied, cpu="900"))
     wait_until("web-1 to be bound", lambda: placements(control_plane, emptied).get("web-1"))
     placed = placements(control_plane, emptied)["web-1"]
     bind(control_plane, person("jane"))
     async with berth_page(control_plane.kubeconfig("jane")) as address, new_page(browser) as page:
-        await page.go(f"{address}#/decisions")
+        await page.goto(f"{address}#/decisions")
         await page.until("document.querySelectorAll('.decisions tbody tr').length >= 2")
-        await page.run(f"location.hash = '#/pod/{emptied}/web-1'")
+        await page.evaluate(f"location.hash = '#/pod/{emptied}/web-1'")
         await page.until(f"document.querySelector('.facts')?.innerText.includes('{placed}')")
         await page.until("document.querySelector('.recorded .sentence')")
-        await page.run(f"location.hash = '#/pod/{emptied}/big-1'")
+        await page.evaluate(f"location.hash = '#/pod/{emptied}/big-1'")
+        await page.until("document.querySelector('h1').textContent.includes('big-1')")
         await page.click(".help button")
         await page.until("document.querySelector('.helps')?.innerText.includes('CPU')")
-        await page.run("location.hash = '#/'")
+        await page.evaluate("location.hash = '#/'")
         await page.until(f"document.querySelector('.groups')?.innerText.includes('{emptied}/big-1')")
-        await page.run("location.hash = '#/cluster'")
+        await page.evaluate("location.hash = '#/cluster'")
         await page.until(f"document.querySelector('.grid-body')?.innerText.includes('{placed}')")
-        await page.press("/")
-        await page.type("eb-1")
+        await page.press_keys("/")
+        await page.keyboard.insert_text("eb-1")
         await page.until(f"document.querySelector('.found')?.innerText.includes('on {placed}')")
+        overview = await page.evaluate("fetch('explain/v1/overview').then((response) => response.json())")
+        assert overview["clusterVersion"] == overview["kubernetesVersion"]
+        assert await page.evaluate("document.getElementById('skew').hidden")
         assert page.problems == []
         assert await page.violations() == []

@@ -37,9 +37,9 @@ def example(request: pytest.FixtureRequest, with_kube_scheduler: ControlPlane) -
     with_kube_scheduler.kubectl("delete", "-f", file, "--force", "--grace-period=0")
 
 
-def answer(*arguments: str) -> Any:
+def answer(*arguments: str, **variables: str) -> Any:
     command = [sys.executable, "-m", "scheduler", *arguments, "-o", "json"]
-    env = {**os.environ, "PYTHONPATH": str(berth.ROOT)}
+    env = {**os.environ, **variables, "PYTHONPATH": str(berth.ROOT)}
     done = subprocess.run(command, capture_output=True, text=True, check=False, env=env, timeout=60)
     assert done.returncode == 0, done.stderr
     return json.loads(done.stdout)
@@ -56,6 +56,6 @@ def test_berth_says_of_the_file_what_kube_scheduler_and_berth_say_of_the_cluster
 
     wait_until(f"kube-scheduler to say: {simulated['message']}", told)
     kubeconfig = str(with_kube_scheduler.kubeconfig())
-    explained = answer("explain", "pod", name, "--from-cluster", "--kubeconfig", kubeconfig)
+    explained = answer("explain", "pod", name, "--from-cluster", KUBECONFIG=kubeconfig)
     for part in ("sentence", "rejected", "nearest", "spread", "affinity", "facts", "helps"):
         assert explained["evaluation"]["whyNot"].get(part) == simulated["whyNot"].get(part)

@@ -6,8 +6,9 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from e2e.barriers import wait_for_nodes
 from e2e.berth import Berth, events, pod
-from e2e.controlplane import HollowKubelet, wait_until
+from e2e.controlplane import wait_until
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -23,9 +24,11 @@ def schedulers(control_plane: ControlPlane, rights: None) -> Iterator[None]:
     kind = {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass"}
     control_plane.api.apply({**kind, "metadata": {"name": URGENT}, "value": 1000})
     control_plane.start_kube_scheduler()
-    with Berth(control_plane):
-        yield
-    control_plane.stop_component("kube-scheduler")
+    try:
+        with Berth(control_plane):
+            yield
+    finally:
+        control_plane.stop_component("kube-scheduler")
 
 
 def read(control_plane: ControlPlane, namespace: str, name: str) -> dict[str, Any]:
@@ -35,6 +38,7 @@ def read(control_plane: ControlPlane, namespace: str, name: str) -> dict[str, An
 
 def preempt(control_plane: ControlPlane, namespace: str, scheduler: str, node: str) -> dict[str, Any]:
     """Fill a node, ask for its room with a pod that matters more, and tell what was seen."""
+    wait_for_nodes(control_plane, node, scheduler)
     on_node = {"nodeSelector": {"kubernetes.io/hostname": node}}
     for name in VICTIMS:
         control_plane.api.create(pod(name, namespace, scheduler=scheduler, cpu="1", **on_node))
@@ -53,16 +57,25 @@ def preempt(control_plane: ControlPlane, namespace: str, scheduler: str, node: s
     nominated = wait_until(
         "the pod is nominated", lambda: read(control_plane, namespace, "urgent")["status"].get("nominatedNodeName")
     )
-    with HollowKubelet(control_plane.api):
-        wait_until("the pod is bound", lambda: read(control_plane, namespace, "urgent")["spec"].get("nodeName"))
+
+    def wait_for_event(name: str, text: str) -> None:
+        wait_until(
+            f"{scheduler}: an event about {name} with {text!r}",
+            lambda: any(text in event["note"] for event in events(control_plane, namespace, name)),
+        )
+
+    for name in VICTIMS:
+        wait_for_event(name, "Successfully assigned")
+        wait_for_event(name, "Preempted by")
+    # One victim at a time: otherwise timing decides whether the pod is retried between the two deletions.
+    for victim, text in zip(victims, ("terminating pod", "Successfully assigned"), strict=True):
+        control_plane.api.delete(control_plane.api.path(victim), grace=0)
+        wait_for_event("urgent", text)
+    assert read(control_plane, namespace, "urgent")["spec"]["nodeName"] == node
     uid = read(control_plane, namespace, "urgent")["metadata"]["uid"]
 
     def told(name: str) -> list[dict[str, Any]]:
-        def several() -> list[dict[str, Any]]:
-            found = events(control_plane, namespace, name)
-            return found if len(found) > 1 else []
-
-        found = wait_until(f"the events about {name}", several)
+        found = events(control_plane, namespace, name)
         return sorted((_event(event, uid, node) for event in found), key=str)
 
     return {

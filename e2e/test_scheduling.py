@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from e2e.barriers import wait_for_nodes, wait_for_permission
 from e2e.berth import Berth, dumps, events, families, get, placements, pod
 from e2e.controlplane import wait_until
 
@@ -65,7 +66,15 @@ def token(control_plane: ControlPlane) -> str:
             "subjects": [subject],
         }
     )
+    wait_for_permission(control_plane, f"system:serviceaccount:default:{SCRAPER}", verb="get", path="/metrics")
     return control_plane.service_account_token("default", SCRAPER)
+
+
+@pytest.fixture
+def nodes(nodes: list[str], control_plane: ControlPlane, scheduler: Berth) -> list[str]:
+    """The test's nodes, once the scheduler has seen them and the removal of the previous test's."""
+    wait_for_nodes(control_plane, nodes[0], "berth")
+    return nodes
 
 
 def all_bound(control_plane: ControlPlane, namespace: str, number: int) -> dict[str, str]:
@@ -123,7 +132,8 @@ def test_a_bound_pod_has_one_event_that_says_so(
 def test_a_pod_waits_for_room_and_is_bound_when_there_is_some(
     control_plane: ControlPlane, scheduler: Berth, add_nodes: Callable[..., list[str]], emptied: str
 ) -> None:
-    add_nodes(1, cpu="1")
+    (small,) = add_nodes(1, cpu="1")
+    wait_for_nodes(control_plane, small, "berth")
     control_plane.api.create(pod("large-0", emptied, cpu="3"))
     wait_until("the pod was turned down", lambda: events(control_plane, emptied, "large-0"))
     (roomy,) = add_nodes(1, cpu="4")
@@ -248,7 +258,11 @@ def test_metrics_are_those_of_kube_scheduler(
     assert set(ours) >= {"rest_client_requests_total", "kubernetes_feature_enabled", "process_cpu_seconds_total"}
 
 
-def test_nothing_that_berth_needed_was_refused(scheduler: Berth, token: str) -> None:
+def test_nothing_that_berth_needed_was_refused(
+    control_plane: ControlPlane, scheduler: Berth, token: str, nodes: list[str], emptied: str
+) -> None:
+    control_plane.api.create(pod("web-0", emptied))
+    wait_until("the pod is scheduled", lambda: events(control_plane, emptied, "web-0"))
     text = scheduler.get("/metrics", token=token)[1]
     assert 'rest_client_requests_total{code="201"' in text
     assert 'code="403"' not in text

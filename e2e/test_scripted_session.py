@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from e2e.berth import events
 from e2e.controlplane import wait_until
 from e2e.rivals import OURS, PATIENT, THEIRS, URGENT, Stage, behind_proxy, staged
 
@@ -30,9 +31,18 @@ def path(stage: Stage, name: str) -> str:
     return f"/api/v1/namespaces/{stage.namespace}/pods/{name}"
 
 
+def wait_event(stage: Stage, name: str, reason: str) -> None:
+    """Wait for an event about the current pod of that name; the session reuses a name."""
+    wanted = (stage.read(name)["metadata"]["uid"], reason)
+    wait_until(
+        f"{stage.scheduler}: {reason} of {name}",
+        lambda: wanted in [(e["regarding"]["uid"], e["reason"]) for e in events(stage.cluster, stage.namespace, name)],
+    )
+
+
 def bound(stage: Stage, name: str) -> None:
     wait_until(f"{stage.scheduler}: {name} is bound", lambda: stage.read(name)["spec"].get("nodeName"))
-    stage.wait_event(name, "Scheduled")
+    wait_event(stage, name, "Scheduled")
 
 
 def turned_down(stage: Stage, name: str, *words: str) -> None:
@@ -42,7 +52,7 @@ def turned_down(stage: Stage, name: str, *words: str) -> None:
         conditions = stage.read(name)["status"].get("conditions", ())
         return any(all(word in one.get("message", "") for word in words) for one in conditions)
 
-    stage.wait_event(name, "FailedScheduling")
+    wait_event(stage, name, "FailedScheduling")
     wait_until(f"{stage.scheduler}: {name} is turned down {words}", said)
 
 
@@ -88,6 +98,8 @@ def play(stage: Stage) -> Iterator[None]:
     )
     create(stage.pod("urgent", units="2", priorityClassName=URGENT))
     bound(stage, "urgent")
+    for victim in ("web", "picky"):
+        stage.wait_event(victim, "Preempted")
     yield
     create(stage.pod("picky", units="1"))
     turned_down(stage, "picky", "Insufficient")

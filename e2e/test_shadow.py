@@ -1,19 +1,19 @@
-"""`berth shadow` beside the real kube-scheduler: every decision that it takes is one that Berth would have taken."""
+"""`berth shadow` on the real API server: it passes kube-scheduler and fails a random binder."""
 
 from __future__ import annotations
 
 import json
-import os
 import signal
-import subprocess
-import sys
+from concurrent.futures import ThreadPoolExecutor
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
 from e2e import berth
-from e2e.berth import ROOT
-from e2e.controlplane import ControlPlane, wait_until
+from e2e.barriers import wait_for_permission
+from e2e.controlplane import ControlPlane
+from e2e.shadow_controls import clear, kube_scheduler, run_control, shadow
+from scheduler.version import KUBERNETES_VERSION
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -25,22 +25,18 @@ ZONE, HOST = "topology.kubernetes.io/zone", "kubernetes.io/hostname"
 
 @pytest.fixture(scope="module")
 def shadowed() -> Iterator[ControlPlane]:
-    """A control plane of its own, where all pods are to be seen: 160 nodes, of which kube-scheduler scores 100."""
+    """A separate control plane, so that no other test's pods are observed."""
     with ControlPlane() as running:
-        running.add_nodes(120, zones=3)
-        running.add_nodes(30, prefix="big", zones=3, cpu="32", memory="64Gi", labels={"disk": "ssd"})
-        taint = {"key": "dedicated", "value": "batch", "effect": "NoSchedule"}
-        running.add_nodes(10, prefix="batch", zones=2, taints=[taint])
         _may_read(running)
-        connection = {"kubeconfig": str(running.kubeconfig("system:kube-scheduler")), "qps": 5000, "burst": 5000}
-        running.start_kube_scheduler({"clientConnection": connection})
+        wait_for_permission(running, READER, verb="list", resource="pods")
         yield running
 
 
 @pytest.fixture
-def cluster(shadowed: ControlPlane) -> ControlPlane:
-    """The same by a shorter name."""
-    return shadowed
+def cluster(shadowed: ControlPlane) -> Iterator[ControlPlane]:
+    """The control plane without nodes or pods."""
+    yield shadowed
+    clear(shadowed)
 
 
 def _may_read(cluster: ControlPlane) -> None:
@@ -108,37 +104,27 @@ def _pod(number: int, namespace: str) -> dict[str, Any]:
     return body
 
 
-def _shadow(cluster: ControlPlane, *flags: str) -> subprocess.Popen[str]:
-    kubeconfig = cluster.kubeconfig(READER)
-    command = [sys.executable, "-m", "scheduler", "shadow", f"--kubeconfig={kubeconfig}", *flags]
-    environment = {**os.environ, "PYTHONPATH": str(ROOT)}
-    return subprocess.Popen(
-        command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=environment, cwd=cluster.directory
-    )
-
-
-def _observing(process: subprocess.Popen[str]) -> None:
-    """Wait until it has read the cluster."""
-    assert process.stderr is not None
-    for line in process.stderr:
-        if "Observing default-scheduler" in line:
-            return
-    raise AssertionError(f"berth shadow ended: {process.wait()}")
-
-
 @pytest.mark.timeout(300)
 def test_a_thousand_pods_of_kube_scheduler_are_all_accounted_for(cluster: ControlPlane) -> None:
-    namespace = cluster.create_namespace("shadowed")
-    process = _shadow(cluster, "-o", "jsonl", f"--decisions={PODS}", "--for=4m")
-    try:
-        _observing(process)
+    """On 160 nodes, of which kube-scheduler scores 100."""
+    namespace = "default"
+    nodes = cluster.add_nodes(120, zones=3)
+    cluster.add_nodes(30, prefix="big", zones=3, cpu="32", memory="64Gi", labels={"disk": "ssd"})
+    taint = {"key": "dedicated", "value": "batch", "effect": "NoSchedule"}
+    cluster.add_nodes(10, prefix="batch", zones=2, taints=[taint])
+    with (
+        ThreadPoolExecutor(1) as pool,
+        kube_scheduler(cluster, nodes[0]),
+        shadow(cluster.kubeconfig(READER), "-o", "jsonl", f"--decisions={PODS}", "--for=4m") as process,
+    ):
+        # The output is read meanwhile, because a full pipe would stop the observer.
+        reading = pool.submit(process.communicate, timeout=270)
         cluster.api.create_all(_pod(number, namespace) for number in range(PODS))
-        output, errors = process.communicate(timeout=240)
-    finally:
-        process.kill()
+        output, errors = reading.result()
     assert process.returncode == 0, errors
     *lines, last = output.splitlines()
     observations, report = [json.loads(line) for line in lines], json.loads(last)
+    print(report["outcomes"])
     different = [line for line in observations if line["outcome"] == "Different"]
     assert not different, [(line["pod"], line["agreement"]) for line in different]
     assert report["observed"] == len(observations) >= PODS
@@ -154,7 +140,6 @@ def test_a_thousand_pods_of_kube_scheduler_are_all_accounted_for(cluster: Contro
 
 def test_another_configuration_is_told_apart_with_the_plugins_behind_it(cluster: ControlPlane) -> None:
     """kube-scheduler spreads by least allocated; compared with packing by most allocated, it does not agree."""
-    namespace = cluster.create_namespace("packed")
     file = cluster.directory / "most-allocated.yaml"
     arguments = {"scoringStrategy": {"type": "MostAllocated", "resources": [{"name": "cpu", "weight": 1}]}}
     profile = {
@@ -163,32 +148,44 @@ def test_another_configuration_is_told_apart_with_the_plugins_behind_it(cluster:
         "pluginConfig": [{"name": "NodeResourcesFit", "args": arguments}],
     }
     file.write_text(json.dumps(berth.configuration(profiles=[profile])))
-    process = _shadow(cluster, "--config", str(file), "--decisions=20", "--for=1m", "--fail-below=90", "-o", "json")
-    try:
-        _observing(process)
-        cluster.api.create_all(
-            berth.pod(f"packed-{number}", namespace, scheduler="default-scheduler") for number in range(20)
-        )
-        output, errors = process.communicate(timeout=90)
-    finally:
-        process.kill()
-    report = json.loads(output)
-    assert report["outcomes"]["Different"] > 10, report
+    code, report = run_control(cluster, f"--config={file}", "--fail-below=90", at_random=False, burst=True)
+    assert report["outcomes"]["Different"] > 50, report
     assert "NodeResourcesFit" in report["behind"]
-    assert process.returncode == 1
-    assert "agree, less than 90 %" in errors
+    assert code == 1
+
+
+def test_kube_scheduler_agrees_exactly_one_pod_at_a_time(cluster: ControlPlane) -> None:
+    code, report = run_control(cluster, "--fail-below=100", at_random=False, burst=False)
+    assert (code, report["exactAgreement"], report["observed"]) == (0, 1.0, 100), report
+    assert report["clusterVersion"] == KUBERNETES_VERSION
+    assert "versionWarning" not in report
+
+
+def test_queue_order_explains_a_whole_burst_of_kube_scheduler(cluster: ControlPlane) -> None:
+    _, report = run_control(cluster, at_random=False, burst=True)
+    assert report["outcomes"]["Agreed"] + report["outcomes"]["OtherOrder"] == 100, report
+
+
+@pytest.mark.parametrize("burst", [False, True], ids=["one at a time", "burst"])
+def test_a_random_binder_fails(cluster: ControlPlane, *, burst: bool) -> None:
+    code, report = run_control(cluster, "--fail-below=40", at_random=True, burst=burst)
+    assert (code, report["observed"]) == (1, 100), report
+    assert report["outcomes"]["Different"] > 55, report
+    assert burst or report["outcomes"]["OtherOrder"] == 0
+
+
+def test_it_fails_if_no_decision_was_seen(cluster: ControlPlane) -> None:
+    with shadow(cluster.kubeconfig(READER), "--for=100ms", "--fail-below=99") as process:
+        output, _ = process.communicate(timeout=60)
+    assert (process.returncode, output) == (1, "No decision of default-scheduler was seen.\n")
 
 
 def test_ctrl_c_ends_it_with_the_report(cluster: ControlPlane) -> None:
-    namespace = cluster.create_namespace("seen")
-    process = _shadow(cluster)
-    try:
-        _observing(process)
-        cluster.api.create(berth.pod("one", namespace, scheduler="default-scheduler"))
-        wait_until("the pod is bound", lambda: berth.placements(cluster, namespace)["one"] != "")
+    (node,) = cluster.add_nodes(1)
+    with kube_scheduler(cluster, node), shadow(cluster.kubeconfig(READER), "-o", "jsonl") as process:
+        cluster.api.create(berth.pod("one", "default", scheduler="default-scheduler"))
+        assert process.stdout is not None
+        assert json.loads(process.stdout.readline())["pod"] == "default/one"
         process.send_signal(signal.SIGINT)
-        output, _errors = process.communicate(timeout=30)
-    finally:
-        process.kill()
-    assert process.returncode == 0
-    assert "decisions of default-scheduler agree" in output or "No decision of default-scheduler was seen" in output
+        output, _ = process.communicate(timeout=60)
+    assert (process.returncode, json.loads(output)["observed"]) == (0, 1)

@@ -9,7 +9,7 @@ import pytest
 from e2e.perf import simulate
 from e2e.perf.inputs import FORMS, cluster, write
 from e2e.perf.simulate import Result, Run
-from scheduler.app.manifests import read_manifests
+from scheduler.simulate.inputs.manifests import read_manifests
 
 if TYPE_CHECKING:
     from pathlib import Path

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 from e2e.berth import pod
 from e2e.controlplane import wait_until
 from e2e.test_explain import allow, person, run
-from scheduler.app.live import READ
+from scheduler.simulate.inputs.live import READ
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -59,7 +59,7 @@ def test_what_may_not_be_read_is_left_out_and_said(
     told = run(kubeconfig, "simulate", "--from-cluster")
     assert (told.returncode, told.stdout) == (2, "")
     for plural in ("nodes", "pods"):
-        assert f"you have no right to list {plural} in all namespaces, which a simulation needs" in told.stderr
+        assert f"you have no permission to list {plural} in all namespaces, which a simulation needs" in told.stderr
         assert f'apiGroups: [""], resources: ["{plural}"], verbs: ["list"]' in told.stderr
 
     allow(control_plane, user, LIST, everywhere=True)
@@ -67,15 +67,15 @@ def test_what_may_not_be_read_is_left_out_and_said(
     decision, notes = simulated(kubeconfig, emptied)
     assert (decision["nominatedNode"], decision["victims"]) == (first, [f"{emptied}/guarded-1"])
     for plural in {resource.plural for resource in READ} - {"nodes", "pods"}:
-        assert f"Left out, as you have no right to list {plural} in all namespaces: " in notes
-    assert "poddisruptionbudgets in all namespaces: preemption spares nobody." in notes
+        assert f"Skipped because you have no permission to list {plural} in all namespaces: " in notes
+    assert "poddisruptionbudgets in all namespaces: preemption ignores disruption budgets." in notes
 
     allow(control_plane, user, BUDGETS, everywhere=True)
     wait_until("the budget to be read", lambda: "poddisruptionbudgets" not in simulated(kubeconfig, emptied)[1])
     decision, notes = simulated(kubeconfig, emptied)
     assert decision["nominatedNode"] == second
     assert sorted(decision["victims"]) == [f"{emptied}/cheap-1", f"{emptied}/cheap-2"]
-    assert "no right to list services" in notes
+    assert "no permission to list services" in notes
 
     after = {one["metadata"]["name"]: one["metadata"]["resourceVersion"] for one in control_plane.api.list(pods)}
     assert after == before, "a simulation writes nothing"

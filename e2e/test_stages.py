@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 @pytest.mark.parametrize(
     ("file", "stage"),
     [
-        ("/x/scheduler/client/watching.py", "decode"),
+        ("/x/scheduler/client/transport/watch.py", "decode"),
         ("/x/scheduler/api/objects.py", "decode"),
         ("/x/scheduler/client/eventwriter.py", "events"),
         ("/x/scheduler/client/dispatcher.py", "bind"),
@@ -38,14 +38,14 @@ def test_files(file: str, stage: str) -> None:
     ("file", "stage"),
     [
         ("<frozen importlib._bootstrap>", "imports"),
-        ("/x/scheduler/app/yaml_text.py", "read"),
+        ("/x/scheduler/simulate/inputs/yaml_text.py", "read"),
         ("/x/scheduler/api/stored.py", "read"),
-        ("/x/scheduler/app/decisions.py", "record"),
-        ("/x/scheduler/cli/decisions_json.py", "print"),
+        ("/x/scheduler/simulate/decisions.py", "record"),
+        ("/x/scheduler/cli/simulate/decisions_json.py", "print"),
         ("/x/scheduler/client/memory.py", "bind"),
         ("/x/scheduler/client/events.py", "bind"),
         ("/x/scheduler/cycle/algorithm.py", "cycle"),
-        ("/x/scheduler/app/simulation.py", "other"),
+        ("/x/scheduler/simulate/simulation.py", "other"),
     ],
 )
 def test_files_of_a_simulation(file: str, stage: str) -> None:
@@ -70,7 +70,7 @@ def _frame(*files: str) -> FrameType:
     ("files", "stage"),
     [
         (("/x/asyncio/events.py",), "loop"),
-        (("/x/asyncio/events.py", "/x/scheduler/client/http.py"), "bind"),
+        (("/x/asyncio/events.py", "/x/scheduler/client/transport/session.py"), "bind"),
         (("/x/scheduler/cycle/algorithm.py", "/x/numpy/core.py"), "cycle"),
         (("/x/scheduler/cycle/scheduler.py", "/x/scheduler/cache/state.py"), "cycle"),
         (("/x/scheduler/client/informer.py", "/x/scheduler/cache/state.py"), "state"),

@@ -128,3 +128,26 @@ def test_a_program_is_built_anew_when_any_of_our_own_code_that_is_in_it_changes(
         for package in re.findall(r'^\s*(?:import )?(?:\w+ )?"berth/e2e/(.+)"$', file.read_text(), re.MULTILINE)
     }
     assert imported <= set(tool.sources)
+
+
+class TestPackaged:
+    @pytest.mark.parametrize(
+        ("name", "advice"), [("actionlint", "put micromamba"), ("promtool", "your system's prometheus package")]
+    )
+    def test_without_a_package_manager_the_message_says_what_to_install(self, name: str, advice: str):
+        with pytest.raises(tools.ToolError, match=advice):
+            tools.binary(name)
+
+    def test_a_program_on_the_path_is_used(self, empty: Path):
+        assert program(empty / "path" / "haproxy") == tools.binary("haproxy")
+
+    def test_only_a_complete_installation_is_reused(self, empty: Path):
+        installer = empty / "path" / "micromamba"
+        install = '/bin/mkdir -p "$3/bin"; echo {} > "$3/bin/etcd"'
+        program(installer, install.format("partial") + "; echo disk full; exit 1")
+        with pytest.raises(tools.ToolError, match="disk full"):
+            tools.binary("etcd-3.4")
+        program(installer, install.format("complete"))
+        assert tools.binary("etcd-3.4").read_text() == "complete\n"
+        installer.unlink()
+        assert tools.binary("etcd-3.4").read_text() == "complete\n"

@@ -36,8 +36,9 @@ def controlled() -> Iterator[ControlPlane]:
         yield running
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def scheduler(controlled: ControlPlane) -> Iterator[Berth]:
+    """A running Berth. A pod can reach it before its claim, so tests of a pod's first attempt start Berth later."""
     with Berth(controlled) as running:
         yield running
 
@@ -90,8 +91,11 @@ def pod_with(name: str, namespace: str, *claims: str, **spec: Any) -> dict[str, 
 
 
 def volume_of(controlled: ControlPlane, namespace: str, name: str) -> str:
-    found = controlled.api.get(f"/api/v1/namespaces/{namespace}/persistentvolumeclaims/{name}")
-    return found["spec"].get("volumeName", "") if found["status"]["phase"] == "Bound" else ""
+    """Return the volume of a claim that must be bound already. Only its phase may lag behind."""
+    path = f"/api/v1/namespaces/{namespace}/persistentvolumeclaims/{name}"
+    volume = controlled.api.get(path)["spec"].get("volumeName", "")
+    wait_until(f"the claim {name} is Bound", lambda: controlled.api.get(path)["status"]["phase"] == "Bound")
+    return volume
 
 
 def placed(controlled: ControlPlane, namespace: str, name: str) -> str:
@@ -109,7 +113,7 @@ def available(controlled: ControlPlane, *names: str) -> None:
 
 
 def test_a_pod_goes_where_the_smallest_volume_that_fits_is_and_is_bound_after_it(
-    controlled: ControlPlane, scheduler: Berth, space: str
+    controlled: ControlPlane, space: str
 ) -> None:
     node = node_names(controlled)[1]
     for name, size in (("too-small", "1Gi"), ("fits", "6Gi"), ("large", "20Gi")):
@@ -117,8 +121,10 @@ def test_a_pod_goes_where_the_smallest_volume_that_fits_is_and_is_bound_after_it
     available(controlled, "too-small", "fits", "large")
     controlled.api.create(claim("data", space, "local"))
     controlled.api.create(pod_with("db", space, "data"))
-    assert placed(controlled, space, "db") == node
-    assert volume_of(controlled, space, "data") == "fits"
+    with Berth(controlled):
+        assert placed(controlled, space, "db") == node
+        assert volume_of(controlled, space, "data") == "fits"
+        wait_until("the event", lambda: events(controlled, space, "db"))
     volume = controlled.api.get("/api/v1/persistentvolumes/fits")
     assert volume["spec"]["claimRef"]["name"] == "data"
     assert volume["metadata"]["annotations"]["pv.kubernetes.io/bound-by-controller"] == "yes"
@@ -138,7 +144,7 @@ def test_pods_that_want_the_same_volumes_get_one_each(controlled: ControlPlane, 
     assert {volume_of(controlled, space, f"data-{number}") for number in range(3)} == set(names)
 
 
-def test_a_pod_waits_for_a_volume_that_comes_later(controlled: ControlPlane, scheduler: Berth, space: str) -> None:
+def test_a_pod_waits_for_a_volume_that_comes_later(controlled: ControlPlane, space: str) -> None:
     node = node_names(controlled)[2]
     controlled.api.create(claim("data", space, "local", "70Gi"))
     controlled.api.create(pod_with("db", space, "data"))
@@ -146,10 +152,11 @@ def test_a_pod_waits_for_a_volume_that_comes_later(controlled: ControlPlane, sch
     def told() -> list[str]:
         return [event["note"] for event in events(controlled, space, "db")]
 
-    (note,) = wait_until("it is told why it waits", told)
-    assert note.startswith("0/3 nodes are available: 3 node(s) didn't find available persistent volumes to bind.")
-    controlled.api.create(local_volume("late", node, "80Gi"))
-    assert placed(controlled, space, "db") == node
+    with Berth(controlled):
+        (note,) = wait_until("it is told why it waits", told)
+        assert note.startswith("0/3 nodes are available: 3 node(s) didn't find available persistent volumes to bind.")
+        controlled.api.create(local_volume("late", node, "80Gi"))
+        assert placed(controlled, space, "db") == node
     assert volume_of(controlled, space, "data") == "late"
 
 
@@ -167,12 +174,10 @@ def test_a_volume_is_made_for_the_node_that_was_selected(
     assert volume_of(controlled, space, "data") == f"pvc-{found['metadata']['uid']}"
 
 
-def test_a_node_for_which_no_volume_can_be_made_is_chosen_anew(
-    controlled: ControlPlane, scheduler: Berth, space: str
-) -> None:
+def test_a_node_for_which_no_volume_can_be_made_is_chosen_anew(controlled: ControlPlane, space: str) -> None:
     first = node_names(controlled)[0]
     controlled.api.create(claim("data", space, "disk"))
-    with ProvisionerStandIn(controlled.api, DRIVER, gives_up_on=frozenset({first})) as provisioner:
+    with Berth(controlled), ProvisionerStandIn(controlled.api, DRIVER, gives_up_on=frozenset({first})) as provisioner:
         preferred = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": [first]}]}
         affinity = {
             "nodeAffinity": {

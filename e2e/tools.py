@@ -9,7 +9,7 @@
 
 and else it is built there with ``go build``. All builds use one set of flags, so that Go's build cache is shared
 between them, and a file lock lets only one run at a time: a cold build of the control plane is about
-20 CPU minutes and 6 GB of caches.
+20 CPU minutes and 6 GB of caches. The programs in ``e2e.packaged`` are installed, not built.
 
     python -m e2e.tools build [NAME...]    build what is missing (everything unless named)
     python -m e2e.tools path NAME          print the path, building if need be
@@ -19,32 +19,28 @@ between them, and a file lock lets only one run at a time: a cold build of the c
 from __future__ import annotations
 
 import argparse
-import fcntl
 import hashlib
 import os
 import platform
 import re
 import shutil
 import subprocess
-import sys
 import time
-from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from e2e.packaged import PACKAGED
+from e2e.toolcache import ToolError, cache_root, exclusive, report
+
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
+    from collections.abc import Iterable, Sequence
 
 HERE = Path(__file__).resolve().parent
 KUBERNETES = "k8s.io/kubernetes"
 _BUILT_FROM = (".go", ".yaml")
 _CLUSTER = HERE / "controlplane" / "local"
 """What Go programs bring up a control plane with."""
-
-
-class ToolError(RuntimeError):
-    """A program can be neither found nor built; the message says what to install."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -114,6 +110,8 @@ CONTROL_PLANE = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-sche
 
 def binary(name: str) -> Path:
     """The path of a program by its name, built first if it is nowhere to be found. Raises ToolError."""
+    if packaged := PACKAGED.get(name):
+        return packaged.find() or packaged.install()
     tool = _tool(name)
     if found := _installed(name, tool):
         return found
@@ -151,18 +149,11 @@ def cached(name: str) -> Path:
     return cache_root() / f"{name}-{version(name)}-{digest.hexdigest()[:12]}" / name
 
 
-def cache_root() -> Path:
-    """The folder under which built programs and other derived files are kept."""
-    if explicit := os.environ.get("BERTH_TOOLS_CACHE"):
-        return Path(explicit)
-    return Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "berth" / "tools"
-
-
 def _tool(name: str) -> Tool:
     try:
         return TOOLS[name]
     except KeyError:
-        raise ToolError(f"there is no tool {name!r}; the tools are {', '.join(TOOLS)}") from None
+        raise ToolError(f"there is no tool {name!r}; the tools are {', '.join(TOOLS | PACKAGED)}") from None
 
 
 def _installed(name: str, tool: Tool) -> Path | None:
@@ -202,10 +193,10 @@ def _build(name: str, tool: Tool, target: Path) -> None:
         if tool.in_assets:
             ways += f", or set KUBEBUILDER_ASSETS to a folder that holds {name} {version(name)}"
         raise ToolError(f"{name} {version(name)} has to be built and there is no Go here: {ways}")
-    with _only_one_build():
+    with exclusive("build"):
         if target.exists():  # the build that we waited for was this one
             return
-        _say(f"building {name} {version(name)} (the first time: {tool.takes})")
+        report(f"building {name} {version(name)} (the first time: {tool.takes})")
         start = time.monotonic()
         target.parent.mkdir(parents=True, exist_ok=True)
         partial = target.with_name(f".{name}.{os.getpid()}")
@@ -221,24 +212,7 @@ def _build(name: str, tool: Tool, target: Path) -> None:
             partial.rename(target)
         finally:
             partial.unlink(missing_ok=True)
-        _say(f"built {name} in {time.monotonic() - start:.0f} s: {target}")
-
-
-@contextmanager
-def _only_one_build() -> Iterator[None]:
-    root = cache_root()
-    root.mkdir(parents=True, exist_ok=True)
-    with (root / "build.lock").open("w") as lock:
-        try:
-            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            _say("waiting for another build to end")
-            fcntl.flock(lock, fcntl.LOCK_EX)
-        yield
-
-
-def _say(text: str) -> None:
-    print(text, file=sys.stderr, flush=True)
+        report(f"built {name} in {time.monotonic() - start:.0f} s: {target}")
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -246,23 +220,25 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="python -m e2e.tools", description="Build the programs of the tests.")
     commands = parser.add_subparsers(dest="command", required=True)
     build = commands.add_parser("build", help="build what is missing")
-    build.add_argument("names", nargs="*", metavar="NAME", help=f"any of {', '.join(TOOLS)} (default: all)")
+    build.add_argument("names", nargs="*", metavar="NAME", help=f"any of {', '.join(TOOLS | PACKAGED)} (default: all)")
     commands.add_parser("path", help="print the path of a program").add_argument("name")
     commands.add_parser("list", help="print what there is")
     options = parser.parse_args(arguments)
     try:
         if options.command == "build":
-            always = [name for name, tool in TOOLS.items() if not tool.on_demand]
+            always = [name for name, tool in (PACKAGED | TOOLS).items() if not tool.on_demand]
             for name, path in ensure(options.names or always).items():
-                print(f"{name:24} {path}")
+                print(f"{name:28} {path}")
         elif options.command == "path":
             print(binary(options.name))
         else:
             for name, tool in TOOLS.items():
                 there = _installed(name, tool) or cached(name)
-                print(f"{name:24} {version(name):10} {there if there.exists() else 'not built'}")
+                print(f"{name:28} {version(name):10} {there if there.exists() else 'not built'}")
+            for name, packaged in PACKAGED.items():
+                print(f"{name:28} {packaged.version:10} {packaged.find() or 'not installed'}")
     except ToolError as error:
-        _say(f"error: {error}")
+        report(f"error: {error}")
         return 1
     return 0
 

@@ -7,6 +7,8 @@ import asyncio
 import pytest
 from hypothesis import settings
 
+from scheduler.kernels.compiled import compiled
+
 # How long an example takes says something of the machine, not of the code.
 settings.register_profile("berth", deadline=None)
 settings.load_profile("berth")
@@ -16,3 +18,9 @@ settings.load_profile("berth")
 def _no_loop_of_the_main_thread() -> None:
     """Python 3.11 makes a loop when first asked for the current one, and nobody closes that."""
     asyncio.set_event_loop(None)
+
+
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    """Skip tests of the C kernels if they are not built. `make test-all` requires them."""
+    if compiled is None and item.get_closest_marker("compiled"):
+        pytest.skip("the C kernels are not built: `make dev` needs a C compiler and Python's headers for them")

@@ -4,7 +4,7 @@ description: Berth, a secondary Kubernetes scheduler that takes kube-scheduler's
 type: application
 version: 0.1.0
 appVersion: "0.1.0"
-kubeVersion: ">=1.34.0-0"
+kubeVersion: ">=1.31.0-0"
 keywords:
   - kubernetes
   - scheduler

@@ -31,12 +31,26 @@ profiles: []
 # -- Further fields of the KubeSchedulerConfiguration (kubescheduler.config.k8s.io/v1). A change restarts the schedulers, but for percentageOfNodesToScore.
 config:
   percentageOfNodesToScore: 100
+  clientConnection:
+    # -- Requests per second; a bind is one request. kube-scheduler's default of 50 would cap Berth at 50 Pods per second.
+    qps: 1000
 schedulerProfiles:
   # -- Let SchedulerProfile resources change profiles while the schedulers run. Whoever may write these decides where Pods go.
   enabled: true
 annotateDecisions:
   # -- Write the outcome of each attempt to the Pod's annotations, as kube-scheduler-simulator does. The schedulers then may patch all Pods.
   enabled: false
+volcano:
+  # -- Also schedule Volcano's PodGroups and Queues, and grant the permissions for that.
+  enabled: false
+  # -- The schedulerName of those Pods. Choose another while Volcano's own scheduler runs.
+  schedulerName: volcano
+  # -- The text of a scheduler.conf or its ConfigMap (use --set-file). Empty: Volcano's Helm default. Reloaded without a restart.
+  conf: ""
+  # -- Create PodGroups for bare Pods and maintain queue status: true, false, or auto (unless Volcano is installed). Unless false, the schedulers may patch all Pods.
+  operator: auto
+  # -- Create the PodGroup and Queue CRDs if the cluster lacks them. Helm never changes or deletes them afterwards.
+  installCRDs: true
 # -- Feature gates, by name.
 featureGates: {}
 # -- Further flags of `berth run`, without the leading dashes: value.
@@ -49,6 +63,7 @@ logging:
   verbosity: 2
 
 image:
+  # -- No image is published as plain "berth": build and push your own (see README.md).
   repository: berth
   # -- Default: the chart's appVersion.
   tag: ""

@@ -44,7 +44,7 @@ class ControlPlane:
     def __init__(self, options: Options | None = None) -> None:
         self.options = options or Options()
         self.started_in = 0.0
-        self._binaries = tools.ensure(self._programs())
+        self._binaries = {name: self._binary(name) for name in self._programs()}
         self._folder = OwnedFolder()
         self.directory = self.options.directory or self._folder.path
         self.directory.mkdir(parents=True, exist_ok=True)
@@ -201,9 +201,12 @@ class ControlPlane:
         }
         return ["etcd", "kube-apiserver", *(name for name, wanted in optional.items() if wanted)]
 
+    def _binary(self, component: str) -> Path:
+        return tools.binary(self.options.program(component))
+
     def _start(self, name: str, arguments: list[str]) -> Process:
         if name not in self._binaries:
-            self._binaries[name] = tools.binary(name)
+            self._binaries[name] = self._binary(name)
         log = self._layout.file(f"{name}.log")
         process = self._processes[name] = Process(name, [self._binaries[name], *arguments], log)
         return process

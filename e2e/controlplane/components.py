@@ -88,7 +88,7 @@ def kube_apiserver(layout: Layout, options: Options) -> list[str]:
     if options.runtime_config:
         pairs = [f"{name}={value}" for name, value in options.runtime_config.items()]
         arguments.append(f"--runtime-config={','.join(pairs)}")
-    return [*arguments, *_gates(options), *options.apiserver_arguments]
+    return [*arguments, *_feature_flags(options), *options.apiserver_arguments]
 
 
 def kube_controller_manager(layout: Layout, options: Options, kubeconfig: Path, port: int) -> list[str]:
@@ -101,13 +101,14 @@ def kube_controller_manager(layout: Layout, options: Options, kubeconfig: Path, 
         f"--service-account-private-key-file={layout.file('service-accounts.key')}",
         f"--root-ca-file={layout.file('ca.crt')}",
         f"--controllers={','.join(['*', *('-' + name for name in _WITHOUT_CONTROLLERS)])}",
-        *_gates(options),
+        *_feature_flags(options),
+        *options.controller_manager_arguments,
     ]
 
 
 def kube_scheduler(options: Options, configuration: Path, kubeconfig: Path, port: int) -> list[str]:
     """kube-scheduler; with ``--config`` it reads the kubeconfig from there."""
-    return [*_client(kubeconfig, port), f"--config={configuration}", *_gates(options)]
+    return [*_client(kubeconfig, port), f"--config={configuration}", *_feature_flags(options)]
 
 
 def scheduler_configuration(kubeconfig: Path, overrides: Mapping[str, Any]) -> str:
@@ -133,6 +134,7 @@ def _client(kubeconfig: Path, port: int) -> list[str]:
     ]
 
 
-def _gates(options: Options) -> list[str]:
+def _feature_flags(options: Options) -> list[str]:
     gates = [f"{name}={str(on).lower()}" for name, on in options.feature_gates.items()]
-    return [f"--feature-gates={','.join(gates)}"] if gates else []
+    flags = {"feature-gates": ",".join(gates), "emulated-version": options.emulated_version}
+    return [f"--{name}={value}" for name, value in flags.items() if value]

@@ -1,6 +1,6 @@
 """A kind cluster with Berth installed in it as a second scheduler, from the Dockerfile and the Helm chart.
 
-    python -m e2e.kind up        make the cluster, build and load the image, install the chart
+    python -m e2e.kind up        make the cluster, build and load the image, install the chart, run the smoke suite
     python -m e2e.kind down      delete the cluster
 
 It needs Docker; where there is none, ``python -m e2e.controlplane up`` gives a control plane without it.
@@ -17,13 +17,14 @@ import sys
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from e2e import tools
+from e2e import smoke, tools
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 IMAGE = "berth:dev"
+CONFIG = Path(__file__).with_name("cluster.yaml")
 NAMESPACE = "kube-system"
 RELEASE = "berth"
 INSTEAD = "or use `make cluster`, which needs no Docker"
@@ -56,7 +57,7 @@ def require_docker() -> None:
 
 
 def up(name: str, directory: Path, image: str | None) -> None:
-    """Make the cluster if it is not there, and install or upgrade Berth in it. Raises KindError, ToolError."""
+    """Create the cluster if needed, install or upgrade Berth and test it. Raises KindError, SmokeError, ToolError."""
     require_docker()
     kind, helm, kubectl = (str(tools.binary(program)) for program in ("kind", "helm", "kubectl"))
     directory.mkdir(parents=True, exist_ok=True)
@@ -64,17 +65,32 @@ def up(name: str, directory: Path, image: str | None) -> None:
     env = {**os.environ, "KUBECONFIG": str(kubeconfig.resolve())}
     there = subprocess.run([kind, "get", "clusters"], capture_output=True, text=True, check=False)
     if name not in there.stdout.split():
-        _step([kind, "create", "cluster", "--name", name, *(["--image", image] if image else [])], env)
+        _step(
+            [
+                kind,
+                "create",
+                "cluster",
+                "--name",
+                name,
+                "--config",
+                str(CONFIG),
+                *(["--image", image] if image else []),
+            ],
+            env,
+        )
     _step([kind, "export", "kubeconfig", "--name", name], env)
-    _step(["docker", "build", "--tag", IMAGE, "."], env)
-    _step([kind, "load", "docker-image", IMAGE, "--name", name], env)
-    repository, tag = IMAGE.split(":")
+    built = _build_image(directory, env)
+    _step([kind, "load", "docker-image", built, "--name", name], env)
+    repository, tag = built.split(":")
     values = {"image.repository": repository, "image.tag": tag, "image.pullPolicy": "Never"}
     settings = [part for key, value in values.items() for part in ("--set", f"{key}={value}")]
     chart = str(REPOSITORY / "charts" / "berth")
     _step([helm, "upgrade", "--install", RELEASE, chart, "--namespace", NAMESPACE, *settings], env)
+    # Helm does not upgrade CustomResourceDefinitions.
+    _step([kubectl, "apply", "--server-side", "--force-conflicts", "-f", f"{chart}/crds"], env)
     wait = ["rollout", "status", f"deployment/{RELEASE}", "--timeout=120s"]
     _step([kubectl, "--namespace", NAMESPACE, *wait], env)
+    smoke.run(kubeconfig)
     print(NEXT.format(name=name, kubeconfig=kubeconfig.resolve(), namespace=NAMESPACE))
 
 
@@ -82,6 +98,15 @@ def down(name: str) -> None:
     """Delete the cluster. Raises KindError, ToolError."""
     require_docker()
     _step([str(tools.binary("kind")), "delete", "cluster", "--name", name], dict(os.environ))
+
+
+def _build_image(directory: Path, env: dict[str, str]) -> str:
+    """Build the image and return a name derived from its ID, so that changed code restarts the Deployment."""
+    id_file = directory.resolve() / "image-id"
+    _step(["docker", "build", "--tag", IMAGE, "--iidfile", str(id_file), "."], env)
+    name = f"{IMAGE}-{id_file.read_text().removeprefix('sha256:')[:12]}"
+    _step(["docker", "tag", IMAGE, name], env)
+    return name
 
 
 def _step(command: list[str], env: dict[str, str]) -> None:
@@ -105,7 +130,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
             up(options.name, options.dir, options.image)
         else:
             down(options.name)
-    except (KindError, tools.ToolError) as error:
+    except (KindError, smoke.SmokeError, tools.ToolError) as error:
         print(f"error: {error}", file=sys.stderr)
         return 1
     return 0

@@ -1,1 +1,1 @@
-"""The page in a real browser: Chromium without a window, over its DevTools protocol."""
+"""Support for testing the web UI in headless Chromium, with Playwright."""

@@ -1,4 +1,4 @@
-"""A cluster that the page shows in its tests: made up, but with everything in it that the views can hold."""
+"""A synthetic cluster that exercises every view of the web UI."""
 
 from __future__ import annotations
 
@@ -79,7 +79,7 @@ _CAUSES = (
     ),
 )  # fmt: skip
 HOSTILE = "<img src=x onerror=window.hacked=1>\"'`&</script><script>window.hacked=2</script>\u202e"
-"""A name as no API server would take it, to show that the page only ever shows it."""
+"""An invalid name with markup, which the web UI must render as text."""
 _GI = 1024**3
 _ZONES = ("eu-west-1a", "eu-west-1b", "eu-west-1c")
 
@@ -101,11 +101,11 @@ class World:
         self.view = self._nodes_view()
 
     def at(self, seconds: float) -> str:
-        """A time, seconds before the moment."""
+        """Return the timestamp of `seconds` ago."""
         return (self.now - timedelta(seconds=seconds)).isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
     def decide(self) -> Summary:
-        """One decision more."""
+        """Add a decision and return its summary."""
         summary = self._summary(len(self.summaries) + 1)
         self.summaries.append(summary)
         return summary
@@ -170,7 +170,7 @@ class World:
         )
 
     def decision(self, number: int) -> Decision | None:
-        """A decision whole; None if there is none of this number."""
+        """Return the full decision with this number, or None."""
         if not 1 <= number <= len(self.summaries):
             return None
         summary = self.summaries[number - 1]
@@ -379,7 +379,7 @@ class World:
         return tuple(f"shop/{APPS[n % len(APPS)]}-{index:04d}-{n}" for n in range(self.view.pods[index]))
 
     def find(self, text: str, limit: int) -> Found:
-        """Pods and nodes by a part of their names."""
+        """Return the pods and nodes whose names contain `text`."""
         places = {pod: "" for group in self.pending().groups for pod in group.pods}
         places |= {pod: name for index, name in enumerate(self.names) for pod in self._pods_on(index)}
         pods = sorted(pod for pod in places if text.lower() in pod.lower())

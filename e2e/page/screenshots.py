@@ -1,4 +1,4 @@
-"""The pictures of the documentation: `python -m e2e.page.screenshots docs/images`.
+"""Takes the documentation's screenshots: `python -m e2e.page.screenshots docs/images`.
 
 They are taken with the fonts that this machine has for system-ui, or with the font named by --font.
 """
@@ -12,10 +12,10 @@ from pathlib import Path
 from e2e.page.browser import new_page, running_browser
 from e2e.page.data import World
 from e2e.page.serving import Api, serving
-from e2e.page.shown import SETTLED, VIEWS
+from e2e.page.shown import NEXT_PAINT, VIEWS
 
 # Name, view, theme, width and height, scale, phone.
-_PICTURES = (
+_SCREENSHOTS = (
     ("page-decision", "decision/400", "light", (1240, 1240), 1, False),
     ("page-cluster", "cluster", "dark", (1240, 900), 1, False),
     ("page-phone", "", "light", (390, 780), 1.5, True),
@@ -23,22 +23,21 @@ _PICTURES = (
 
 
 async def _take(folder: Path, font: str) -> None:
-    with running_browser() as browser:
-        async with serving(Api(World())) as address, new_page(browser) as page:
-            for name, view, theme, (width, height), scale, phone in _PICTURES:
-                await page.media(prefers_color_scheme=theme)
-                await page.viewport(width, height, scale=scale, phone=phone)
-                await page.go(f"{address}#/{view}")
+    async with running_browser() as browser, serving(Api(World())) as address:
+        for name, view, theme, (width, height), scale, phone in _SCREENSHOTS:
+            device = {"viewport": {"width": width, "height": height}, "device_scale_factor": scale, "is_mobile": phone}
+            async with new_page(browser, color_scheme=theme, **device) as page:
+                await page.goto(f"{address}#/{view}")
                 await page.until(VIEWS[view])
                 if font:
-                    await page.run(f"document.documentElement.style.setProperty('--sans', {page.quoted(font)})")
-                    await page.press("t", "t", "t")  # what is on a canvas is drawn anew
-                await page.run(f"document.fonts.ready.then(() => {SETTLED})")
-                await page.screenshot(folder / f"{name}.png")
+                    await page.evaluate(f"document.documentElement.style.setProperty('--sans', {page.quoted(font)})")
+                    await page.press_keys("t", "t", "t")  # cycling the theme redraws each canvas
+                await page.evaluate(f"document.fonts.ready.then(() => {NEXT_PAINT})")
+                await page.screenshot(path=folder / f"{name}.png")
 
 
 if __name__ == "__main__":
-    parser = argparse.ArgumentParser(description="Take the pictures of the documentation.")
+    parser = argparse.ArgumentParser(description="Take the documentation's screenshots.")
     parser.add_argument("folder", type=Path)
     parser.add_argument("--font", default="", help="instead of system-ui")
     given = parser.parse_args()

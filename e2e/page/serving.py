@@ -1,4 +1,4 @@
-"""The page with the decisions API of a made-up cluster, on loopback."""
+"""Serves the web UI and the decisions API of a synthetic cluster, on loopback."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ from aiohttp import web
 from e2e.page.data import World
 from scheduler.explain.views import SummaryPage
 from scheduler.server.page.handler import PATH, serve_page
+from tests.fakes.groups import GROUP, QUEUES
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator
@@ -23,35 +24,35 @@ API = "/explain/v1/"
 
 
 class Api:
-    """Answers as the scheduler does. `asked` are the paths that were asked for, with the status that they got."""
+    """A fake decisions API. `requests` lists each requested path with its response status."""
 
     def __init__(self, world: World) -> None:
         self.world = world
-        self.asked: list[tuple[str, int]] = []
+        self.requests: list[tuple[str, int]] = []
         self.broken = False
 
     async def handle(self, request: web.BaseRequest) -> web.StreamResponse:
-        """Any request."""
+        """Handle a request."""
         if request.path == PATH:
             return await serve_page(request)
         if not request.path.startswith(API):
             return web.Response(status=404)
         if self.broken:
-            return self._noted(request, web.Response(status=503))
+            return self._record(request, web.Response(status=503))
         view = self._view([unquote(part) for part in request.rel_url.raw_path[len(API) :].split("/")], request.query)
         if view is None:
-            return self._noted(
+            return self._record(
                 request, web.json_response({"error": "there is no such thing", "code": "unknown"}, status=404)
             )
         body = msgspec.json.encode(view)
         tag = f'"{hashlib.sha256(body).hexdigest()[:16]}"'
         if request.headers.get("If-None-Match") == tag:
-            return self._noted(request, web.Response(status=304, headers={"ETag": tag}))
-        return self._noted(request, web.Response(body=body, content_type="application/json", headers={"ETag": tag}))
+            return self._record(request, web.Response(status=304, headers={"ETag": tag}))
+        return self._record(request, web.Response(body=body, content_type="application/json", headers={"ETag": tag}))
 
-    def _noted(self, request: web.BaseRequest, answer: web.Response) -> web.Response:
-        self.asked.append((request.path_qs.removeprefix(API), answer.status))
-        return answer
+    def _record(self, request: web.BaseRequest, response: web.Response) -> web.Response:
+        self.requests.append((request.path_qs.removeprefix(API), response.status))
+        return response
 
     def _view(self, parts: list[str], query: Any) -> Any:
         world = self.world
@@ -60,6 +61,10 @@ class Api:
                 return world.overview()
             case ["pending"]:
                 return world.pending()
+            case ["queues"]:
+                return QUEUES
+            case ["podgroups", "ml", "train"]:
+                return GROUP
             case ["nodes"]:
                 return world.view
             case ["nodes", name]:
@@ -93,7 +98,7 @@ class Api:
 
 @contextlib.asynccontextmanager
 async def serving(api: Api, port: int = 0) -> AsyncIterator[str]:
-    """Serve until the end; the address of the page."""
+    """Run the server, and yield the URL of the web UI."""
     runner = web.ServerRunner(web.Server(api.handle, access_log=None), shutdown_timeout=0.1)
     await runner.setup()
     site = web.TCPSite(runner, "127.0.0.1", port)
@@ -114,7 +119,7 @@ async def _main(port: int, nodes: int) -> None:
 
 
 if __name__ == "__main__":
-    parser = argparse.ArgumentParser(description="Serve the page with a made-up cluster.")
+    parser = argparse.ArgumentParser(description="Serve the page with a synthetic cluster.")
     parser.add_argument("--port", type=int, default=8000)
     parser.add_argument("--nodes", type=int, default=5000)
     given = parser.parse_args()

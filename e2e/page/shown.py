@@ -1,4 +1,4 @@
-"""The page of a made-up cluster, opened; and what tests ask of it."""
+"""Opens the web UI on a synthetic cluster, and defines the expressions that tests evaluate in it."""
 
 from __future__ import annotations
 
@@ -13,6 +13,8 @@ from e2e.page.serving import Api, serving
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator
 
+    from playwright.async_api import Browser
+
 VIEWS = {
     "": "document.querySelectorAll('.group').length === 4",
     "decisions": "document.querySelector('.decisions tbody tr')",
@@ -22,20 +24,20 @@ VIEWS = {
     "cluster": "document.querySelector('.packing-canvas').height > 10 && document.querySelector('.grid-row')",
     "node/pool-a-0003": "document.querySelectorAll('.figure').length > 2 && document.querySelector('h2')",
 }
-"""Each view with what is there once it stands."""
-FAINT = (Path(__file__).parent / "contrast.js").read_text()
+"""For each view, a condition that is true once it has rendered."""
+LOW_CONTRAST = (Path(__file__).parent / "contrast.js").read_text()
 """Texts with too little contrast."""
-PUT_OFF = "[...window.timers.values()].filter((delay) => delay > 1000)"
-"""What the page means to do later."""
-SETTLED = "new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))"
+LONG_TIMERS = "[...window.timers.values()].filter((delay) => delay > 1000)"
+"""The delays of pending timers that exceed one second."""
+NEXT_PAINT = "new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))"
 HEAT_ROWS = """[...document.querySelectorAll('.heat .grid-row')]
   .sort((a, b) => a.dataset.row - b.dataset.row)
   .map((row) => [...row.children].map((cell) => cell.textContent))"""
-"""The texts of the heat map's rows in sight."""
+"""The texts of the heat map's visible rows."""
 
 
 class Opened:
-    """The page with the API that it asks."""
+    """An open page and the fake API behind it."""
 
     def __init__(self, page: Page, api: Api, address: str) -> None:
         self.page = page
@@ -47,34 +49,36 @@ class Opened:
 
     async def show(self, view: str, ready: str = "") -> None:
         """Go to a view, as a link would."""
-        await self.page.run(f"location.hash = {Page.quoted('#/' + view)}")
+        await self.page.evaluate(f"location.hash = {Page.quoted('#/' + view)}")
         await self.page.until(ready or VIEWS[view])
 
     async def polled(self, times: int = 4) -> list[int]:
-        """Wait until the API was asked so often again; the statuses that it gave."""
-        before = len(self.api.asked)
-        while len(self.api.asked) < before + times:
-            await self.page.run(SETTLED)
-        return [status for _, status in self.api.asked[before:]]
+        """Wait for `times` more API requests, and return their statuses."""
+        before = len(self.api.requests)
+        while len(self.api.requests) < before + times:
+            await self.page.evaluate(NEXT_PAINT)
+        return [status for _, status in self.api.requests[before:]]
 
     async def focused(self) -> str:
-        """The name of what has the focus."""
+        """Return the label of the focused element."""
         active = "document.activeElement"
-        return str(await self.page.run(f"{active}.getAttribute('aria-label') || {active}.textContent.trim()"))
+        return str(await self.page.evaluate(f"{active}.getAttribute('aria-label') || {active}.textContent.trim()"))
 
 
 @contextlib.asynccontextmanager
-async def opened(browser: str, world: World, view: str = "", ready: str = "") -> AsyncIterator[Opened]:
-    """The page with a view of it shown. In the end nothing may have gone wrong in it."""
+async def opened(
+    browser: Browser, world: World, view: str = "", ready: str = "", **options: Any
+) -> AsyncIterator[Opened]:
+    """Open a view. On exit, assert that the page had no errors or policy violations."""
     api = Api(world)
-    async with serving(api) as address, new_page(browser) as page:
-        await page.go(f"{address}#/{view}")
+    async with serving(api) as address, new_page(browser, **options) as page:
+        await page.goto(f"{address}#/{view}")
         await page.until(ready or VIEWS[view])
         yield Opened(page, api, address)
-        assert page.problems == []
+        assert page.problems == [], page.problems
         assert await page.violations() == []
 
 
 def small() -> World:
-    """A cluster that is quickly made."""
+    """Return a small cluster."""
     return World(nodes=60, pods=600)

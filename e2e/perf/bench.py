@@ -52,14 +52,14 @@ FIGURES = (
 )
 
 
-def table(pairs: list[dict[str, Any]]) -> str:
+def table(pairs: list[dict[str, Any]], labels: tuple[str, str] = ("kube-scheduler", "berth")) -> str:
     """Medians of the sides and the ratios of each alternation, by workload and figure.
 
     That is Berth over kube-scheduler; and Berth over the floor, where that has taken its turn.
     """
     floor = any(pair.get("Floor") for pair in pairs)
     of_floor = f"{'floor':>12}{'of it: min':>14}{'median':>9}{'max':>9}" if floor else ""
-    heading = f"{'workload':26}{'figure':18}{'kube-scheduler':>16}{'berth':>12}"
+    heading = f"{'workload':26}{'figure':18}{labels[0]:>16}{labels[1]:>12}"
     lines = [f"{heading}{'ratio: min':>14}{'median':>9}{'max':>9}{of_floor}"]
     for pair in pairs:
         name = pair["Workload"]

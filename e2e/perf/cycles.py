@@ -18,7 +18,7 @@ import msgspec
 
 from scheduler.api.decode import decode_as
 from scheduler.api.objects import Node, Pod
-from scheduler.app.profiles import build_profiles
+from scheduler.assembly.profiles import build_profiles
 from scheduler.cache.state import ClusterState
 from scheduler.config.features import FeatureGates
 from scheduler.config.load import default_config
@@ -26,10 +26,10 @@ from scheduler.cycle import outcome
 from scheduler.cycle.algorithm import Algorithm, Decision, FitError
 from scheduler.cycle.journal import Attempted
 from scheduler.cycle.outcome import Failure
-from scheduler.explain.store import RecordStore
+from scheduler.explain.recording.store import RecordStore
 from scheduler.framework.cycle import Cycle
 from scheduler.framework.handle import Handle
-from scheduler.framework.recorder import BIND, PRE_BIND, RESERVE, PluginRecorder
+from scheduler.framework.plugin_metrics import BIND, PRE_BIND, RESERVE, PluginRecorder
 from scheduler.framework.trace import Trace
 from scheduler.metrics.scheduler_metrics import SchedulerMetrics
 from scheduler.plugins.registry import IN_TREE
@@ -41,7 +41,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
 
     from scheduler.cache.pods import PodInfo
-    from scheduler.framework.profile import Profile
+    from scheduler.framework.runtime.profile import Profile
 
 ZONE = "topology.kubernetes.io/zone"
 HOST = "kubernetes.io/hostname"
@@ -81,9 +81,9 @@ class Bench:
         name, failure = "", None
         try:
             decision: Decision = self.algorithm.decide(self.profile, info, cycle=cycle, observe=begun.append)
-        except FitError as misfit:
-            plugins = frozenset(misfit.rejections.rejecting_plugins())
-            failure = Failure(outcome.UNSCHEDULABLE, misfit.rejections.message(), plugins)
+        except FitError as exc:
+            plugins = frozenset(exc.rejections.rejecting_plugins())
+            failure = Failure(outcome.UNSCHEDULABLE, exc.rejections.message(), plugins)
         else:
             leaders = decision.leaders
             row = int(leaders[0] if len(leaders) == 1 else leaders[self._random.randrange(len(leaders))])
@@ -307,7 +307,7 @@ WORKLOADS: dict[str, Workload] = {
         doc="each pod is the first of its template, which differs in labels", change=_nothing, shapes=None
     ),
     "new-requests": Workload(
-        doc="each is the first with such requests: next to nothing kept helps", change=_own_requests, shapes=None
+        doc="each is the first with such requests: almost no cached result applies", change=_own_requests, shapes=None
     ),
     "spread": Workload(doc="hard over zones, soft over hosts", change=_spread),
     "anti-affinity": Workload(doc="required, by host", change=_apart),

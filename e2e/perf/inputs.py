@@ -11,8 +11,8 @@ import msgspec
 
 from e2e.perf.cycles import HOST, ZONE
 from scheduler.api.decode import decode_object
-from scheduler.app.snapshot.archive import write_snapshot
 from scheduler.cli.structured import as_yaml
+from scheduler.simulate.snapshot.archive import write_snapshot
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

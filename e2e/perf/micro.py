@@ -150,8 +150,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
                         print(measure_records(name, size, options.pods), flush=True)
             return 0
         results = [measure(name, size, options.pods) for size in sizes for name in chosen]
-    except MisfitError as problem:
-        print(f"error: {problem}; are there too few nodes for so many --pods?", file=sys.stderr)
+    except MisfitError as exc:
+        print(f"error: {exc}; are there too few nodes for so many --pods?", file=sys.stderr)
         return 1
     before = json.loads(options.against.read_text())["results"] if options.against else None
     counted = " instructions" if any("instructions" in result for result in results) else ""

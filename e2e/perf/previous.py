@@ -88,8 +88,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
     flags = ["--workloads", options.workloads, "--nodes", options.nodes, "--pods", options.pods]
     try:
         now, before = compare(options.base, flags, options.rounds)
-    except NoBaseError as problem:
-        print(f"The cycle was not compared with {options.base}: {problem}")
+    except NoBaseError as exc:
+        print(f"The cycle was not compared with {options.base}: {exc}")
         return 0
     print(f"CPU microseconds a pod: minimum / median / mean (ratio of the minimum to {options.base})")
     print(table(now, before))

@@ -28,11 +28,31 @@ TICK: Final = 0.002
 """Seconds of CPU between two samples."""
 
 STAGES: Final = (
-    ("decode", ("scheduler/client/reflector", "scheduler/client/watching", "scheduler/client/lines", "scheduler/api/")),
+    (
+        "decode",
+        (
+            "scheduler/client/reflector",
+            "scheduler/client/transport/watch",
+            "scheduler/client/transport/lines",
+            "scheduler/api/",
+        ),
+    ),
     ("events", ("scheduler/client/events", "scheduler/client/eventwriter")),
-    ("bind", ("scheduler/client/", "scheduler/cycle/binding", "scheduler/framework/binding")),
+    ("bind", ("scheduler/client/", "scheduler/cycle/binding", "scheduler/framework/runtime/binding")),
     ("preempt", ("scheduler/plugins/defaultpreemption",)),
-    ("cycle", ("scheduler/cycle/algorithm", "scheduler/cycle/scheduler", "scheduler/framework/", "scheduler/plugins/")),
+    (
+        "cycle",
+        (
+            "scheduler/cycle/algorithm",
+            "scheduler/cycle/decision",
+            "scheduler/cycle/fastpath/",
+            "scheduler/cycle/full_path",
+            "scheduler/cycle/sampling",
+            "scheduler/cycle/scheduler",
+            "scheduler/framework/",
+            "scheduler/plugins/",
+        ),
+    ),
     ("queue", ("scheduler/queue/",)),
     ("state", ("scheduler/cache/", "scheduler/cycle/handlers", "scheduler/client/informer")),
     ("loop", ("scheduler/app/process", "scheduler/cli/", "scheduler/__main__")),
@@ -49,11 +69,21 @@ IMPORTS: Final = "imports"
 """The stage of the code that makes modules, wherever these are."""
 SIMULATE_STAGES: Final = (
     (IMPORTS, ("<frozen importlib", "/importlib/")),
-    ("read", ("scheduler/app/manifests", "scheduler/app/json_text", "scheduler/app/yaml_")),
-    ("read", ("scheduler/app/snapshot/", "scheduler/api/decode", "scheduler/api/defaults", "scheduler/api/stored")),
-    ("print", ("scheduler/cli/decisions", "scheduler/cli/structured")),
-    ("print", ("scheduler/explain/table", "scheduler/explain/grid")),
-    ("record", ("scheduler/app/decisions", "scheduler/explain/")),
+    (
+        "read",
+        (
+            "scheduler/simulate/inputs/manifests",
+            "scheduler/simulate/inputs/json_text",
+            "scheduler/simulate/inputs/yaml_",
+        ),
+    ),
+    (
+        "read",
+        ("scheduler/simulate/snapshot/", "scheduler/api/decode", "scheduler/api/defaults", "scheduler/api/stored"),
+    ),
+    ("print", ("scheduler/cli/simulate/decisions", "scheduler/cli/structured")),
+    ("print", ("scheduler/explain/text/table", "scheduler/explain/text/grid")),
+    ("record", ("scheduler/simulate/decisions", "scheduler/explain/")),
     *(stage for stage in STAGES if stage[0] not in ("decode", "events", "loop")),
 )
 """Those of `berth simulate`: reading is that of files, and `bind` is the cluster in memory with all that it does."""

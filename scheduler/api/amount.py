@@ -7,6 +7,7 @@ behave beyond 2**63 and for negative fractions. Source: k8s.io/apimachinery/pkg/
 
 from __future__ import annotations
 
+import math
 from typing import TYPE_CHECKING, Final
 
 from scheduler.api.int64 import MIN_INT64, fits64, low64, truncating_divmod, wrap32, wrap64
@@ -26,8 +27,9 @@ _BINARY_SUFFIXES = {1: "Ki", 2: "Mi", 3: "Gi", 4: "Ti", 5: "Pi", 6: "Ei"}
 
 _UNCHECKED_EXPONENTS = frozenset({1, 2, 3, 6, 9})
 
-# 10**scale is computed for no larger scale than this: beyond lies only input that wants to exhaust memory.
-_MAX_SHIFT = 20_000
+#: Exponents and digit counts above this are reduced to it, which bounds the cost of arithmetic. That keeps the low 64
+#: bits, which are all that ``value`` returns; only the order among amounts above 10**1200 is lost.
+MAX_DIGITS: Final = 1_200
 
 
 class QuantityError(ValueError):
@@ -58,6 +60,13 @@ class Quantity:
     def milli_value(self) -> int:
         """Return the amount in thousandths, rounded up, as ``Quantity.MilliValue`` does."""
         return self.scaled_value(MILLI)
+
+    def approximate(self) -> float:
+        """Return the amount as a float, infinite if it is too large (``Quantity.AsApproximateFloat64``)."""
+        try:
+            return float(self.unscaled) * float(10.0**self.scale) if self.unscaled else 0.0
+        except OverflowError:
+            return self.sign * math.inf
 
     def scaled_value(self, scale: int) -> int:
         """Return the amount in units of ``10**scale`` as an int64.
@@ -107,10 +116,13 @@ class Quantity:
             added = _added(self, other)
             if added is not None:
                 return Quantity(added, min(self.scale, other.scale), big=False, form=form)
-        scale = min(self.scale, other.scale)
-        mine = self.unscaled * _power_of_ten(self.scale - scale)
-        theirs = other.unscaled * _power_of_ten(other.scale - scale)
+        scale = max(NANO, min(self.scale, other.scale, MAX_DIGITS))
+        mine = _rescaled_away_from_zero(self.unscaled, self.scale, scale)
+        theirs = _rescaled_away_from_zero(other.unscaled, other.scale, scale)
         return Quantity(mine + theirs, scale, big=True, form=form)
+
+    def __sub__(self, other: Quantity) -> Quantity:
+        return self + Quantity(-other.unscaled, other.scale, big=other.big, form=other.format)
 
     def compare(self, other: Quantity) -> int:
         """Return -1, 0 or 1 as this amount is less than, equal to or greater than the other."""
@@ -178,7 +190,7 @@ _MINUS_1024 = Quantity(-1024, 0, big=False, form=DECIMAL_SI)
 
 
 def _power_of_ten(exponent: int) -> int:
-    if exponent > _MAX_SHIFT:
+    if exponent > 4 * MAX_DIGITS:
         raise QuantityError(f"an amount with {exponent} decimal digits is out of range")
     return int(10**exponent)
 
@@ -217,7 +229,7 @@ def _added(a: Quantity, b: Quantity) -> int | None:
 def _rescaled_away_from_zero(unscaled: int, scale: int, new_scale: int) -> int:
     """Return ``unscaled * 10**scale`` in units of ``10**new_scale`` (``inf.Dec.Round`` with RoundUp)."""
     if scale >= new_scale or unscaled == 0:
-        return unscaled * _power_of_ten(scale - new_scale) if unscaled else 0
+        return unscaled * _power_of_ten(min(scale - new_scale, max(MAX_DIGITS - new_scale, 0))) if unscaled else 0
     digits = new_scale - scale
     if digits > len(str(abs(unscaled))):
         return 1 if unscaled > 0 else -1

@@ -1,4 +1,4 @@
-"""What claims and volumes say of each other: classes, binding, and the claims of a pod's volumes.
+"""Helpers for claims and volumes: storage classes, binding state, and the claims of a pod's volumes.
 
 Source: k8s.io/component-helpers/storage/volume/{helpers,pv_helpers}.go and storage/ephemeral/ephemeral.go.
 """
@@ -23,24 +23,24 @@ STORAGE: Final = "storage"
 
 
 def class_of_claim(claim: PersistentVolumeClaim) -> str:
-    """The name of the claim's StorageClass, "" if it has none; the beta annotation goes first."""
+    """Return the claim's StorageClass name, or "". The beta annotation takes precedence."""
     annotated = claim.metadata.annotations.get(BETA_CLASS)
     return annotated if annotated is not None else claim.spec.storage_class_name or ""
 
 
 def class_of_volume(volume: PersistentVolume) -> str:
-    """The name of the volume's StorageClass, "" if it has none; the beta annotation goes first."""
+    """Return the volume's StorageClass name, or "". The beta annotation takes precedence."""
     annotated = volume.metadata.annotations.get(BETA_CLASS)
     return annotated if annotated is not None else volume.spec.storage_class_name
 
 
 def is_fully_bound(claim: PersistentVolumeClaim) -> bool:
-    """Whether the claim has a volume and its binding is complete."""
+    """Return whether the claim has a volume and its binding is complete."""
     return claim.spec.volume_name != "" and BIND_COMPLETED in claim.metadata.annotations
 
 
 def is_bound_to(volume: PersistentVolume, claim: PersistentVolumeClaim) -> bool:
-    """Whether the volume is bound to, or reserved for, the claim."""
+    """Return whether the volume is bound to, or reserved for, the claim."""
     reference, meta = volume.spec.claim_ref, claim.metadata
     if reference is None or (reference.name, reference.namespace) != (meta.name, meta.namespace):
         return False
@@ -48,7 +48,7 @@ def is_bound_to(volume: PersistentVolume, claim: PersistentVolumeClaim) -> bool:
 
 
 def claim_name(volume: Volume, pod_name: str) -> str | None:
-    """The name of the claim behind a volume of a pod; None if there is no claim behind it."""
+    """Return the name of the claim that a pod's volume uses, or None."""
     if volume.persistent_volume_claim is not None:
         return volume.persistent_volume_claim.claim_name
     if volume.ephemeral is not None:
@@ -57,7 +57,7 @@ def claim_name(volume: Volume, pod_name: str) -> str | None:
 
 
 def ownership_problem(claim: PersistentVolumeClaim, namespace: str, pod_name: str, pod_uid: str) -> str:
-    """Why the claim of a generic ephemeral volume is not the pod's own; "" if it is."""
+    """Return an error message if the pod does not own its generic ephemeral volume's claim, otherwise ""."""
     meta = claim.metadata
     controller = controller_of(meta)
     if meta.namespace == namespace and controller is not None and controller.uid == pod_uid:
@@ -66,5 +66,5 @@ def ownership_problem(claim: PersistentVolumeClaim, namespace: str, pod_name: st
 
 
 def claim_not_found(name: str) -> str:
-    """The words for a claim that does not exist."""
+    """Return the error message for a missing claim."""
     return f'persistentvolumeclaim "{name}" not found'

@@ -1,4 +1,4 @@
-"""Small questions about a pod: its conditions, priority and phase."""
+"""Accessors for a pod's conditions, priority and phase."""
 
 from __future__ import annotations
 
@@ -28,17 +28,17 @@ def pod_priority(pod: Pod) -> int:
 
 
 def is_terminal(pod: Pod) -> bool:
-    """Say whether the pod has ended. Such pods don't exist for the scheduler."""
+    """Return whether the pod has ended. Such pods don't exist for the scheduler."""
     return pod.status.phase in _TERMINAL_PHASES
 
 
 def is_terminating(pod: Pod) -> bool:
-    """Say whether the pod is being deleted. It keeps its resources until it is gone."""
+    """Return whether the pod is being deleted. It keeps its resources until it is gone."""
     return pod.metadata.deletion_timestamp is not None
 
 
 def is_resize_infeasible(pod: Pod) -> bool:
-    """Say whether an in-place resize of the pod was refused; only its first condition of that type counts.
+    """Return whether an in-place resize of the pod was refused; only its first condition of that type counts.
 
     Source: k8s.io/component-helpers/resource/helpers.go IsPodResizeInfeasible.
     """

@@ -1,4 +1,4 @@
-"""Volumes of the drivers that were once part of Kubernetes, as volumes of the CSI drivers that replace them.
+"""Translates in-tree volumes to the CSI volumes that replace them.
 
 Source: k8s.io/csi-translation-lib (translate.go, plugins/).
 """
@@ -56,7 +56,7 @@ _EBS_ID: Final = re.compile(r"vol-[^/]*")
 
 
 def in_tree_of(source: Volume | PersistentVolumeSpec) -> InTree | None:
-    """The in-tree plugin of a pod's volume or of a PersistentVolume, if it is one of those that can be translated."""
+    """Return the translatable in-tree plugin of a pod's volume or a PersistentVolume, or None."""
     for plugin in _PLUGINS:
         if getattr(source, plugin.source) is not None:
             return plugin
@@ -64,12 +64,12 @@ def in_tree_of(source: Volume | PersistentVolumeSpec) -> InTree | None:
 
 
 def in_tree_by_name(plugin: str) -> InTree | None:
-    """The in-tree plugin of this name (a StorageClass's provisioner, say)."""
+    """Return the in-tree plugin with this name, such as a StorageClass's provisioner, or None."""
     return _BY_NAME.get(plugin)
 
 
 def inline_handle(volume: Volume, plugin: InTree) -> str:
-    """The CSI volume handle of a volume that is written into a pod. Raises MigrationError."""
+    """Return the CSI volume handle of an inline volume. Raises MigrationError."""
     source = getattr(volume, plugin.source)
     if plugin.source == "gce_persistent_disk":
         return f"projects/{_UNSPECIFIED}/zones/{_UNSPECIFIED}/disks/{source.pd_name}"
@@ -77,7 +77,7 @@ def inline_handle(volume: Volume, plugin: InTree) -> str:
 
 
 def translated(volume: PersistentVolume, plugin: InTree) -> PersistentVolume:
-    """The volume with a CSI source and the node affinity that goes with it. Raises MigrationError."""
+    """Return the volume with a CSI source and the node affinity that goes with it. Raises MigrationError."""
     source = getattr(volume.spec, plugin.source)
     handle = _gce_handle(volume) if plugin.source == "gce_persistent_disk" else _handle(plugin, source)
     affinity = _translated_affinity(volume, plugin.topology) if plugin.topology else volume.spec.node_affinity
@@ -137,7 +137,7 @@ def _gce_region(zones: Sequence[str]) -> str:
 
 
 def _translated_affinity(volume: PersistentVolume, key: str) -> VolumeNodeAffinity | None:
-    """Zones under the driver's key, taken from the affinity or else from labels; regions under the GA key.
+    """Translate node affinity: zones (from the affinity, else labels) use the driver's key, and regions the GA key.
 
     Source: plugins/in_tree_volume.go, translateTopologyFromInTreeToCSI.
     """

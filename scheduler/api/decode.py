@@ -1,7 +1,7 @@
-"""JSON to typed objects.
+"""Decodes JSON into typed objects.
 
-Strict decoding is quick and takes all that an API server usually sends. What it refuses is looked at once
-more: JSON null becomes the empty value, and numbers are taken for quantities, as Go's decoder does.
+Strict decoding is fast and accepts what an API server normally sends. Rejected input is retried leniently: as in Go's
+decoder, null becomes the empty value and numbers are accepted as quantities.
 """
 
 from __future__ import annotations
@@ -13,15 +13,15 @@ from typing import Any, Final, TypeAlias, TypeVar, cast
 import msgspec
 from msgspec import inspect
 
-from scheduler.api.meta import Model
-from scheduler.api.resources import KINDS
+from scheduler.api.meta import Model, ObjectMeta
+from scheduler.api.resources import KINDS, CustomObject
 from scheduler.api.times import parse_time
 
 __all__ = ["DecodeError", "decode_as", "decode_object", "parse_time"]
 
 T = TypeVar("T")
 
-#: JSON, or what JSON was decoded to.
+#: Encoded JSON, or an already decoded JSON object.
 Input: TypeAlias = bytes | bytearray | memoryview | msgspec.Raw | dict[str, Any]
 
 _MESSAGE: Final = re.compile(r"(.*) - at `(?:key in )?\$\.?(.*)`", re.DOTALL)
@@ -63,6 +63,8 @@ def decode_as(type_: type[T], raw: Input) -> T:
     Fields that the type doesn't have are skipped. Raises DecodeError if it is not JSON, is nested too deeply, or
     has a field of the wrong type.
     """
+    if getattr(type_, "__base__", None) is CustomObject:
+        return cast("T", _custom(type_, raw))
     try:
         try:
             if isinstance(raw, dict):
@@ -77,6 +79,21 @@ def decode_as(type_: type[T], raw: Input) -> T:
         raise _explained(error) from error
     except RecursionError as error:
         raise DecodeError("nested too deeply") from error
+
+
+class _Named(Model, frozen=True, kw_only=True):
+    metadata: ObjectMeta
+
+
+def _custom(type_: Any, raw: Input) -> Any:
+    """Return a CustomObject with all fields but managedFields, which are often larger than the rest."""
+    fields = decode_as(dict[str, Any], raw)
+    metadata = decode_as(_Named, fields).metadata
+    trimmed = {name: value for name, value in fields["metadata"].items() if name != "managedFields"}
+    try:
+        return type_(metadata=metadata, raw=msgspec.json.encode({**fields, "metadata": trimmed}))
+    except (TypeError, ValueError, RecursionError) as error:
+        raise DecodeError(f"not representable as JSON: {error}") from error
 
 
 class _Number(str):
@@ -119,7 +136,7 @@ def _completed(value: Any, expected: inspect.Type) -> Any:
         }
     if isinstance(expected, inspect.DictType) and isinstance(value, dict):
         return {name: _completed_item(item, expected.value_type) for name, item in value.items()}
-    if isinstance(expected, inspect.VarTupleType) and isinstance(value, list | tuple):
+    if isinstance(expected, inspect.VarTupleType | inspect.ListType) and isinstance(value, list | tuple):
         return [_completed_item(item, expected.item_type) for item in value]
     if isinstance(value, bool):
         return value

@@ -37,7 +37,7 @@ def apply_defaults(obj: Json) -> Json:
 
 
 def default_in_place(obj: Json) -> Json:
-    """``apply_defaults`` on the object itself, which is returned; no part of it may be in it twice."""
+    """Apply ``apply_defaults`` in place and return the object, which must not contain shared references."""
     kind = obj.get("kind")
     metadata = _child(obj, "metadata")
     if not metadata.get("uid"):
@@ -162,8 +162,30 @@ def _default_priority_class(priority_class: Json) -> None:
     _fill(priority_class, preemptionPolicy="PreemptLowerPriority")
 
 
+def _default_limit_range(limit_range: Json) -> None:
+    for index, item in _children(_child(limit_range, "spec"), "limits"):
+        for name in ("max", "min", "default", "defaultRequest", "maxLimitRequestRatio"):
+            _round(item, name, f"spec.limits[{index}]")
+        if item.get("type") == "Container":
+            for target, source in (("default", "max"), ("defaultRequest", "default"), ("defaultRequest", "min")):
+                _fill(_child(item, target), **_child(item, source))
+
+
+def _default_quota(quota: Json) -> None:
+    _round(_child(quota, "spec"), "hard", "spec")
+    _round(_child(quota, "status"), "used", "status")
+
+
+def _default_runtime_class(runtime_class: Json) -> None:
+    if isinstance(overhead := runtime_class.get("overhead"), dict):
+        _round(overhead, "podFixed", "overhead")
+
+
 _DEFAULTS: Final[dict[tuple[Any, Any], Callable[[Json], None]]] = {
     ("v1", "Pod"): _default_pod,
+    ("v1", "LimitRange"): _default_limit_range,
+    ("v1", "ResourceQuota"): _default_quota,
+    ("node.k8s.io/v1", "RuntimeClass"): _default_runtime_class,
     ("v1", "Node"): _default_node,
     ("v1", "Namespace"): _default_namespace,
     ("v1", "ReplicationController"): _default_replication_controller,
@@ -177,7 +199,7 @@ _DEFAULTS: Final[dict[tuple[Any, Any], Callable[[Json], None]]] = {
 
 
 def _child(parent: Json, name: str) -> Json:
-    """Return the object in a field, made there if the field is absent. Something else in it is not touched."""
+    """Return the object in a field, creating it if absent. A value of another type is left unchanged."""
     child = parent.get(name)
     if child is None:
         child = parent[name] = {}
@@ -191,7 +213,7 @@ def _children(parent: Json, name: str) -> Iterator[tuple[int, Json]]:
             yield index, item
 
 
-def _fill(parent: Json, **values: object) -> None:
+def _fill(parent: Json, /, **values: object) -> None:
     """Set the fields that are absent, null or empty text or maps; false and 0 are values."""
     for name, value in values.items():
         if parent.get(name) in (None, "", {}):

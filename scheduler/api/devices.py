@@ -15,7 +15,7 @@ class ResourceClaimConsumerReference(Model, frozen=True, kw_only=True):
 
 
 class AllocationResult(Model, frozen=True, kw_only=True):
-    """resource.k8s.io/v1 AllocationResult: that it is there says that the claim is allocated."""
+    """resource.k8s.io/v1 AllocationResult. Its presence means that the claim is allocated."""
 
 
 class ResourceClaimStatus(Model, frozen=True, kw_only=True):

@@ -1,4 +1,4 @@
-"""Go's 64-bit integer arithmetic, where its overflow can be seen in the results."""
+"""Emulates Go's 64-bit integer arithmetic, for results that depend on overflow."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def low64(number: int) -> int:
 
 
 def fits64(number: int) -> bool:
-    """Say whether ``number`` can be held in an int64."""
+    """Return whether ``number`` can be held in an int64."""
     return MIN_INT64 <= number <= MAX_INT64
 
 

@@ -2,7 +2,7 @@
 
 Structs keep only what scheduling reads. An absent (or null) list is ``()``, an absent map ``{}``, an absent
 string ``""``, and whatever is a pointer in Go is ``None`` when absent. Quantities and times stay text here:
-``scheduler.api.quantity`` and ``scheduler.api.decode.parse_time`` give them meaning.
+``scheduler.api.quantity`` and ``scheduler.api.times.parse_time`` give them meaning.
 """
 
 from __future__ import annotations
@@ -52,6 +52,7 @@ class ObjectMeta(Model, frozen=True, kw_only=True):
     creation_timestamp: str | None = None
     deletion_timestamp: str | None = None
     owner_references: tuple[OwnerReference, ...] = ()
+    generate_name: str = ""
 
 
 class LabelSelectorRequirement(Model, frozen=True, kw_only=True):

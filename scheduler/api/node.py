@@ -1,4 +1,4 @@
-"""Node and Namespace, as far as scheduling reads them."""
+"""The Node and Namespace fields that scheduling reads."""
 
 from __future__ import annotations
 

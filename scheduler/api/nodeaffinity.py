@@ -49,7 +49,7 @@ class FieldRequirement(NamedTuple):
     equal: bool
 
     def matches(self, node_name: str) -> bool:
-        """Say whether the node of this name satisfies the requirement."""
+        """Return whether the node of this name satisfies the requirement."""
         return (self.value == (node_name if self.key == _NAME_FIELD else "")) is self.equal
 
 
@@ -61,10 +61,10 @@ class Term(NamedTuple):
     problems: tuple[str, ...] = ()
 
     def matches(self, labels: Labels, node_name: str) -> bool:
-        """Say whether a node matches. A term that doesn't parse matches none."""
+        """Return whether a node matches. A term that doesn't parse matches none."""
         if self.problems or (self.labels is not None and not self.labels.matches(labels)):
             return False
-        # A nameless node has no fields at all, and then they aren't looked at.
+        # A node without a name has no fields, so field requirements are ignored.
         return not node_name or all(requirement.matches(node_name) for requirement in self.fields)
 
 
@@ -74,12 +74,12 @@ class CompiledNodeSelector(NamedTuple):
     terms: tuple[Term, ...]
 
     def matches(self, labels: Labels, node_name: str) -> bool:
-        """Say whether a node matches one of the terms; terms that don't parse are passed over."""
+        """Return whether a node matches one of the terms; terms that don't parse are passed over."""
         return any(term.matches(labels, node_name) for term in self.terms)
 
     @property
     def problems(self) -> tuple[str, ...]:
-        """What doesn't parse. ``matches`` is quiet about it; Go reports it if no term matches."""
+        """The parse errors. ``matches`` ignores them; Go reports them if no term matches."""
         return tuple(problem for term in self.terms for problem in term.problems)
 
 
@@ -90,7 +90,7 @@ class RequiredNodeAffinity(NamedTuple):
     terms: CompiledNodeSelector | None = None
 
     def matches(self, labels: Labels, node_name: str) -> bool:
-        """Say whether a node matches."""
+        """Return whether a node matches."""
         if self.selector is not None and not self.selector.matches(labels):
             return False
         return self.terms is None or self.terms.matches(labels, node_name)
@@ -130,7 +130,7 @@ def compile_strict_node_selector(selector: NodeSelector, path: str = "") -> Comp
 
 
 def required_node_selector(affinity: Affinity | None) -> NodeSelector | None:
-    """The required node affinity of a pod's ``spec.affinity``."""
+    """Return the required node affinity of a pod's ``spec.affinity``."""
     node_affinity = affinity.node_affinity if affinity is not None else None
     return node_affinity.required_during_scheduling_ignored_during_execution if node_affinity is not None else None
 

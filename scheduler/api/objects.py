@@ -1,4 +1,4 @@
-"""All object types under one name: import them from here."""
+"""Re-exports all object types. Import them from here."""
 
 from __future__ import annotations
 
@@ -39,6 +39,7 @@ from scheduler.api.node import (
     Taint,
 )
 from scheduler.api.pod import (
+    ActiveResources,
     Affinity,
     Container,
     ContainerExtendedResourceRequest,
@@ -60,7 +61,6 @@ from scheduler.api.pod import (
     PodStatus,
     PreferredSchedulingTerm,
     ResourceClaimUse,
-    ResourcesInForce,
     Toleration,
     TopologySpreadConstraint,
     WeightedPodAffinityTerm,
@@ -125,6 +125,7 @@ from scheduler.api.workloads import (
 
 __all__ = [
     "AWSElasticBlockStoreVolumeSource",
+    "ActiveResources",
     "Affinity",
     "AllocationResult",
     "AzureDiskVolumeSource",
@@ -209,7 +210,6 @@ __all__ = [
     "ResourceRequirements",
     "ResourceSlice",
     "ResourceSliceSpec",
-    "ResourcesInForce",
     "SelectingSpec",
     "Service",
     "ServiceSpec",

@@ -1,4 +1,4 @@
-"""Who an object belongs to."""
+"""Looks up an object's controller."""
 
 from __future__ import annotations
 
@@ -9,5 +9,5 @@ if TYPE_CHECKING:
 
 
 def controller_of(meta: ObjectMeta) -> OwnerReference | None:
-    """The owner that manages an object, None for a bare one (metav1.GetControllerOf: the first that says so)."""
+    """Return the first owner reference marked as the controller, or None (metav1.GetControllerOf)."""
     return next((owner for owner in meta.owner_references if owner.controller), None)

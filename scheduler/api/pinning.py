@@ -24,7 +24,7 @@ _IN: Final = "In"
 
 
 def pin_of(affinity: Affinity | None) -> str:
-    """The node that each term of the required node affinity names, as its only match field; "" if there is none."""
+    """Return the node that every required node affinity term names as its only match field, or ""."""
     required = required_node_selector(affinity)
     pin = ""
     for term in required.node_selector_terms if required is not None else ():
@@ -38,14 +38,14 @@ def pin_of(affinity: Affinity | None) -> str:
 
 
 def pinned_to(pod: Pod, node: str) -> Pod:
-    """The pod with each term of its required node affinity, at least one, naming a node and no other field."""
+    """Return the pod with the node's name as the only match field of each required term, adding a term if needed."""
     fields = (NodeSelectorRequirement(key=_NAME, operator=_IN, values=(node,)),)
     affinity = _with_match_fields(pod.spec.affinity or Affinity(), fields)
     return replace(pod, spec=replace(pod.spec, affinity=affinity))
 
 
 def without_pin(affinity: Affinity) -> Affinity:
-    """The affinity of a pod that is pinned, without that: its terms have no match fields."""
+    """Return a pinned pod's affinity with the match fields removed."""
     return _with_match_fields(affinity, ())
 
 

@@ -1,4 +1,4 @@
-"""Pod, as far as scheduling reads it."""
+"""The Pod fields that scheduling reads."""
 
 from __future__ import annotations
 
@@ -173,6 +173,8 @@ class PodSpec(Model, frozen=True, kw_only=True):
     restart_policy: str = ""
     termination_grace_period_seconds: Int64 | None = None
     scheduling_group: PodSchedulingGroup | None = None
+    runtime_class_name: str | None = None
+    active_deadline_seconds: Int64 | None = None
 
 
 class PodCondition(Model, frozen=True, kw_only=True):
@@ -186,8 +188,8 @@ class PodCondition(Model, frozen=True, kw_only=True):
     last_transition_time: str | None = None
 
 
-class ResourcesInForce(Model, frozen=True, kw_only=True):
-    """core/v1 ResourceRequirements of a status. An empty list is not the same here as none, which is None."""
+class ActiveResources(Model, frozen=True, kw_only=True):
+    """core/v1 ResourceRequirements in a status. An absent list (None) differs from an empty one."""
 
     requests: ResourceList | None = None
     limits: ResourceList | None = None
@@ -198,7 +200,7 @@ class ContainerStatus(Model, frozen=True, kw_only=True):
 
     name: str = ""
     allocated_resources: ResourceList | None = None
-    resources: ResourcesInForce | None = None
+    resources: ActiveResources | None = None
 
 
 class PodResourceClaimStatus(Model, frozen=True, kw_only=True):
@@ -237,7 +239,7 @@ class PodStatus(Model, frozen=True, kw_only=True):
     resource_claim_statuses: tuple[PodResourceClaimStatus, ...] = ()
     extended_resource_claim_status: PodExtendedResourceClaimStatus | None = None
     allocated_resources: ResourceList | None = None
-    resources: ResourcesInForce | None = None
+    resources: ActiveResources | None = None
 
 
 class Pod(Model, frozen=True, kw_only=True):

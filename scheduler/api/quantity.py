@@ -1,4 +1,4 @@
-"""Quantities ("100m", "1.5Gi", "2e3"): texts to amounts, as apimachinery parses them.
+"""Parses quantities ("100m", "1.5Gi", "2e3") as apimachinery does.
 
 Source: k8s.io/apimachinery/pkg/api/resource/quantity.go, suffix.go.
 """
@@ -6,13 +6,14 @@ Source: k8s.io/apimachinery/pkg/api/resource/quantity.go, suffix.go.
 from __future__ import annotations
 
 import re
-from functools import lru_cache
-from typing import Final
+from functools import lru_cache, wraps
+from typing import TYPE_CHECKING, Final, TypeVar
 
 from scheduler.api.amount import (
     BINARY_SI,
     DECIMAL_EXPONENT,
     DECIMAL_SI,
+    MAX_DIGITS,
     MILLI,
     NANO,
     Quantity,
@@ -20,6 +21,9 @@ from scheduler.api.amount import (
     sum_of,
 )
 from scheduler.api.int64 import MAX_INT64, fits64, parse_int64, wrap32
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
 
 __all__ = ["ZERO", "Quantity", "QuantityError", "milli_value", "parse", "rounded_to_milli", "sum_of", "value"]
 
@@ -46,7 +50,7 @@ _SUFFIXES: Final = {
 
 # The number may lack digits on either side of the point, or altogether. The sign and the digits that may
 # follow the letters are checked with the suffix.
-_QUANTITY: Final = re.compile(r"([+-]?)(0*)([0-9]*)(?:\.([0-9]*))?([eEinumkKMGTP]*[-+]?[0-9]*)")
+_QUANTITY: Final = re.compile(r"([+-]?)(0*+)([0-9]*+)(?:\.([0-9]*+))?([eEinumkKMGTP]*[-+]?[0-9]*)")
 _EXPONENT: Final = re.compile(r"[eE](.+)", re.DOTALL)
 
 _FORMAT_WRONG: Final = "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
@@ -59,19 +63,30 @@ _SPACE: Final = (
     "\u2028\u2029\u202f\u205f\u3000"
 )
 
-_MAX_TEXT: Final = 1024
-_MAX_DIGITS: Final = 18
+_INT64_DIGITS: Final = 18
+_MAX_CACHED_LENGTH: Final = 64
+
+T = TypeVar("T")
 
 
-@lru_cache(maxsize=16_384)
+def _cached(function: Callable[[str], T]) -> Callable[[str], T]:
+    """Cache the results for short texts. A long one can take a megabyte, and must not outlive its object."""
+    cached = lru_cache(maxsize=16_384)(function)
+
+    @wraps(function)
+    def call(text: str) -> T:
+        return cached(text) if len(text) <= _MAX_CACHED_LENGTH else function(text)
+
+    return call
+
+
+@_cached
 def parse(text: str) -> Quantity:
     """Return the quantity in ``text``, with white space around it allowed as in JSON.
 
     Raises QuantityError with apimachinery's message if it is none.
     """
     text = text.strip(_SPACE)
-    if len(text) > _MAX_TEXT:
-        raise QuantityError(f"a quantity of {len(text)} characters is out of range")
     if text == "0":
         return Quantity(0, 0, big=False, form=DECIMAL_SI, text=text)
     match = _QUANTITY.fullmatch(text) if text else None
@@ -80,6 +95,10 @@ def parse(text: str) -> Quantity:
     sign, zeros, whole, fraction, suffix = match.groups()
     fraction = fraction or ""
     base, exponent, form = _interpreted(suffix)
+    if len(fraction) > MAX_DIGITS or (len(whole) > MAX_DIGITS and exponent < NANO):  # never from an API server
+        raise QuantityError(f"a quantity of {len(text)} characters is out of range")
+    if len(whole) > MAX_DIGITS:
+        whole = whole[0] + whole[1 - MAX_DIGITS :]
     negative = sign == "-"
     quantity = _small(text, whole or "0", fraction, base, exponent, form, negative=negative)
     if quantity is not None:
@@ -89,19 +108,19 @@ def parse(text: str) -> Quantity:
     return _big(int(whole + fraction or "0"), -len(fraction), base, exponent, form, negative=negative)
 
 
-@lru_cache(maxsize=16_384)
+@_cached
 def milli_value(text: str) -> int:
     """Return the quantity in ``text`` in thousandths, rounded up (``Quantity.MilliValue``)."""
     return parse(text).milli_value()
 
 
-@lru_cache(maxsize=16_384)
+@_cached
 def value(text: str) -> int:
     """Return the quantity in ``text`` in whole units, rounded up (``Quantity.Value``)."""
     return parse(text).value()
 
 
-@lru_cache(maxsize=4_096)
+@_cached
 def rounded_to_milli(text: str) -> str:
     """Return the text that the API server stores for a quantity: rounded away from zero to thousandths."""
     return str(parse(text).round_up(MILLI))
@@ -124,7 +143,7 @@ def _small(
 ) -> Quantity | None:
     """Return the int64 representation, or None if the number has too many digits for it."""
     if base == 10:
-        precision, scale, mantissa = _MAX_DIGITS - len(whole) - len(fraction), exponent, 1
+        precision, scale, mantissa = _INT64_DIGITS - len(whole) - len(fraction), exponent, 1
     elif fraction:
         return None
     else:

@@ -1,4 +1,4 @@
-"""What pods request, as the scheduler counts it.
+"""Computes pod resource requests as kube-scheduler does.
 
 Amounts add up as exact decimals and are rounded up once, at the end. Results are in milli-CPU for cpu and
 whole units for all else. All functions raise QuantityError if a quantity of the pod doesn't parse.
@@ -15,8 +15,9 @@ from collections.abc import Callable, Mapping
 from typing import Final, NamedTuple
 
 from scheduler.api.conditions import is_resize_infeasible
+from scheduler.api.int64 import MAX_INT64
 from scheduler.api.meta import ResourceRequirements
-from scheduler.api.pod import Container, ContainerStatus, Pod
+from scheduler.api.pod import Container, ContainerStatus, Pod, PodSpec
 from scheduler.api.quantity import Quantity, parse
 from scheduler.api.resource_names import CPU, EPHEMERAL_STORAGE, MEMORY, is_pod_level, is_scalar
 
@@ -26,7 +27,7 @@ DEFAULT_MEMORY: Final = 200 * 1024 * 1024
 
 Amounts = dict[str, Quantity]
 _Texts = Mapping[str, str]
-# Of a container's requests in its spec, its status, and what counts if the status says nothing.
+# Selects a container's requests, given those in its spec, its status, and a fallback for an empty status.
 _Choice = Callable[[_Texts, ContainerStatus | None, _Texts], _Texts]
 
 _DEFAULTS: Final[Mapping[str, Quantity]] = {
@@ -37,10 +38,10 @@ _NO_DEFAULTS: Final[Mapping[str, Quantity]] = {}
 
 
 class PodUsage(NamedTuple):
-    """What an existing pod takes of its node.
+    """The resources that an assigned pod uses on its node.
 
-    ``thousandths`` has the requests in thousandths of their units where that is not a thousand times the request, which
-    is rounded up, or is too large for an int64. Not for cpu, whose requests are in thousandths as they are.
+    ``thousandths`` holds a request's milli-value if that differs from 1000 times the request, because of rounding or
+    int64 overflow. It never holds cpu, which is in thousandths already.
     """
 
     requests: dict[str, int]
@@ -86,6 +87,16 @@ def scored_requests(pod: Pod, *, nonzero: bool, pod_level: bool) -> dict[str, in
     return {name: _number(name, amounts) for name in amounts}
 
 
+def exact_requests(pod: Pod) -> Amounts:
+    """Return a pod's unrounded requests, including overhead and an in-place resize."""
+    return _pod_requests(pod, use_status=True, pod_level=True)
+
+
+def container_totals(spec: PodSpec) -> tuple[Amounts, Amounts]:
+    """Return the peak requests and limits of a pod's containers."""
+    return _peak(spec, lambda c: _parsed(c.resources.requests)), _peak(spec, lambda c: _parsed(c.resources.limits))
+
+
 def _pod_requests(
     pod: Pod, *, use_status: bool, pod_level: bool, defaults: Mapping[str, Quantity] = _NO_DEFAULTS
 ) -> Amounts:
@@ -102,7 +113,7 @@ def _pod_requests(
 
 
 def _is_resized(pod: Pod) -> bool:
-    """Say whether the status can lead to other requests than the spec."""
+    """Return whether the status can lead to other requests than the spec."""
     status = pod.status
     if status.allocated_resources is not None or is_resize_infeasible(pod):
         return True
@@ -120,7 +131,7 @@ def _is_resized(pod: Pod) -> bool:
 
 
 def _resized_requests(pod: Pod, defaults: Mapping[str, Quantity]) -> Amounts:
-    """Return the largest of the sums of what the spec says, what was allocated and what is in force."""
+    """Return the per-resource maximum of the spec's, the allocated and the actuated requests."""
     status = pod.status
     in_force = status.resources.requests if status.resources is not None else None
     if status.allocated_resources is not None and in_force is not None:
@@ -150,7 +161,6 @@ def _has_pod_level_requests(pod: Pod) -> bool:
 
 
 def _aggregated(pod: Pod, choice: _Choice, *, use_status: bool, defaults: Mapping[str, Quantity]) -> Amounts:
-    """Sum up containers and sidecars, and let each init container raise it, with the sidecars before it."""
     statuses: dict[str, ContainerStatus] = {}
     if use_status:
         for status in (*pod.status.container_statuses, *pod.status.init_container_statuses):
@@ -162,12 +172,17 @@ def _aggregated(pod: Pod, choice: _Choice, *, use_status: bool, defaults: Mappin
         requests = _parsed(choice(spec, statuses.get(container.name), {} if infeasible else spec))
         return {**defaults, **requests} if defaults else requests
 
+    return _peak(pod.spec, requests_of)
+
+
+def _peak(spec: PodSpec, requests_of: Callable[[Container], Amounts]) -> Amounts:
+    """Return the larger of the sum of containers and sidecars, and each init container plus the sidecars before it."""
     total: Amounts = {}
-    for container in pod.spec.containers:
+    for container in spec.containers:
         _add(total, requests_of(container))
     sidecars: Amounts = {}
     peak: Amounts = {}
-    for container in pod.spec.init_containers:
+    for container in spec.init_containers:
         requests = requests_of(container)
         if container.restart_policy == "Always":
             _add(total, requests)
@@ -223,7 +238,9 @@ def _number(name: str, amounts: Mapping[str, Quantity]) -> int:
     amount = amounts.get(name)
     if amount is None:
         return 0
-    return amount.milli_value() if name == CPU else amount.value()
+    number = amount.milli_value() if name == CPU else amount.value()
+    # kube-scheduler keeps a request that wraps to a negative number, which frees room on the pod's node.
+    return MAX_INT64 if number < 0 < amount.unscaled else number
 
 
 def _counted(amounts: Mapping[str, Quantity]) -> dict[str, int]:

@@ -1,4 +1,4 @@
-"""What a resource's name says about the resource.
+"""Classifies resources by name.
 
 Source: k8s.io/kubernetes pkg/apis/core/v1/helper/helpers.go, pkg/scheduler/util/utils.go.
 """
@@ -22,27 +22,27 @@ _NATIVE_DOMAIN: Final = "kubernetes.io/"
 
 
 def is_native(name: str) -> bool:
-    """Say whether the resource is Kubernetes' own: it has no domain, or one that ends in kubernetes.io."""
+    """Return whether the resource is Kubernetes' own: it has no domain, or one that ends in kubernetes.io."""
     return "/" not in name or _NATIVE_DOMAIN in name
 
 
 def is_huge_pages(name: str) -> bool:
-    """Say whether the resource is a size of huge pages."""
+    """Return whether the resource is a size of huge pages."""
     return name.startswith(_HUGE_PAGES)
 
 
 @lru_cache(maxsize=1024)
 def is_extended(name: str) -> bool:
-    """Say whether the resource is an extended one, such as nvidia.com/gpu."""
+    """Return whether the resource is an extended one, such as nvidia.com/gpu."""
     return not is_native(name) and not name.startswith(_QUOTA) and not label_key_problems(_QUOTA + name)
 
 
 @lru_cache(maxsize=1024)
 def is_scalar(name: str) -> bool:
-    """Say whether the scheduler counts the resource besides cpu, memory, ephemeral-storage and pods."""
+    """Return whether the scheduler counts the resource besides cpu, memory, ephemeral-storage and pods."""
     return is_extended(name) or is_huge_pages(name) or _NATIVE_DOMAIN in name or name.startswith(_ATTACHABLE_VOLUMES)
 
 
 def is_pod_level(name: str) -> bool:
-    """Say whether a pod may request the resource as a whole."""
+    """Return whether a pod may request the resource as a whole."""
     return name in (CPU, MEMORY) or is_huge_pages(name)

@@ -1,11 +1,14 @@
-"""The kinds that scheduling reads, with what the REST API calls them."""
+"""The kinds that scheduling reads, and their REST API names."""
 
 from __future__ import annotations
 
-from typing import Final, NamedTuple
+from functools import cache
+from typing import Any, Final, NamedTuple
 
-from scheduler.api import objects
-from scheduler.api.meta import Model  # noqa: TC001 - a field of a NamedTuple
+from msgspec import field
+
+from scheduler.api import admission, objects
+from scheduler.api.meta import Model, ObjectMeta
 
 
 class Resource(NamedTuple):
@@ -37,6 +40,8 @@ def _in_group(group: str, plural: str, type_: type[Model], *, namespaced: bool) 
     return Resource(group, "v1", plural, namespaced, type_.__name__, type_)
 
 
+_ADMISSION: Final = "admissionregistration.k8s.io"
+
 RESOURCES: Final = (
     _core("pods", objects.Pod, namespaced=True),
     _core("nodes", objects.Node, namespaced=False),
@@ -58,6 +63,15 @@ RESOURCES: Final = (
     _in_group("resource.k8s.io", "resourceslices", objects.ResourceSlice, namespaced=False),
     _in_group("resource.k8s.io", "deviceclasses", objects.DeviceClass, namespaced=False),
     _in_group("coordination.k8s.io", "leases", objects.Lease, namespaced=True),
+    _core("limitranges", admission.LimitRange, namespaced=True),
+    _core("resourcequotas", admission.ResourceQuota, namespaced=True),
+    _in_group("node.k8s.io", "runtimeclasses", admission.RuntimeClass, namespaced=False),
+    _in_group(_ADMISSION, "mutatingwebhookconfigurations", admission.MutatingWebhookConfiguration, namespaced=False),
+    _in_group(
+        _ADMISSION, "validatingwebhookconfigurations", admission.ValidatingWebhookConfiguration, namespaced=False
+    ),
+    _in_group(_ADMISSION, "mutatingadmissionpolicies", admission.MutatingAdmissionPolicy, namespaced=False),
+    _in_group(_ADMISSION, "validatingadmissionpolicies", admission.ValidatingAdmissionPolicy, namespaced=False),
 )
 
 #: Type of the objects of an apiVersion and kind.
@@ -69,3 +83,20 @@ _BY_TYPE: Final = {resource.type: resource for resource in RESOURCES}
 def resource_of(type_: type[Model]) -> Resource:
     """Return the resource whose objects have this type. Raises KeyError for types that aren't objects."""
     return _BY_TYPE[type_]
+
+
+class CustomObject(Model, frozen=True, kw_only=True):
+    """The stored form of a kind that is not in RESOURCES: its JSON, and its decoded `views` by type."""
+
+    metadata: ObjectMeta = ObjectMeta()
+    raw: bytes = b'{"metadata":{}}'
+    views: dict[Any, Any] = field(default_factory=dict)
+
+
+@cache
+def custom_type(api_version: str, kind: str, plural: str, *, namespaced: bool) -> type[Model]:
+    """Return the CustomObject subclass for a kind, so that an object's type identifies its group, version and kind."""
+    group, _, version = api_version.rpartition("/")
+    type_ = type(f"{plural}.{version}.{group}".rstrip("."), (CustomObject,), {"__module__": __name__})
+    _BY_TYPE[type_] = Resource(group, version, plural, namespaced, kind, type_)
+    return type_

@@ -1,4 +1,4 @@
-"""Label selectors, compiled.
+"""Compiles and evaluates label selectors.
 
 Source: k8s.io/apimachinery/pkg/labels/selector.go, pkg/apis/meta/v1/helpers.go (LabelSelectorAsSelector).
 """
@@ -56,7 +56,7 @@ class Requirement(NamedTuple):
     values: tuple[str, ...] = ()
 
     def matches(self, labels: Labels) -> bool:
-        """Say whether labels satisfy the requirement. ``NotIn`` does so without the key, too."""
+        """Return whether labels satisfy the requirement. ``NotIn`` does so without the key, too."""
         return _MATCHERS[self.operator](self, labels.get(self.key))
 
     def __str__(self) -> str:
@@ -83,11 +83,11 @@ class Selector:
 
     @property
     def label(self) -> Label | None:
-        """One that all have which the selector matches; None if there need not be one."""
+        """A (key, value) pair that every matching object must have, or None if there is none."""
         return self._equal[0] if self._equal else None
 
     def matches(self, labels: Labels) -> bool:
-        """Say whether labels satisfy all requirements."""
+        """Return whether labels satisfy all requirements."""
         if self.nothing:
             return False
         for key, value in self._equal:

@@ -1,4 +1,4 @@
-"""Volumes and claims as objects, and what CSI drivers publish."""
+"""The storage object types: volumes, claims, classes and CSI objects."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Objects that are as an API server stores them, so that nothing is left to be filled in.
+"""Decodes objects directly if the API server has already defaulted them.
 
-Most of a large input has been read from a cluster. Decoding it at once, without the value in between that
-``scheduler.api.defaults`` works on, takes a third of the time and a fraction of the memory.
+Most large inputs come from a cluster. Skipping the intermediate value that ``scheduler.api.defaults`` needs takes a
+third of the time and a fraction of the memory.
 """
 
 from __future__ import annotations
@@ -19,16 +19,16 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Mapping
 
     from scheduler.api.meta import Model, ResourceRequirements
-    from scheduler.api.pod import Container, ContainerStatus, ResourcesInForce
+    from scheduler.api.pod import ActiveResources, Container, ContainerStatus
 
     T = TypeVar("T", bound=Model)
 
 
 def decode_stored(type_: type[T], raw: bytes | msgspec.Raw) -> T | None:
-    """The object of a type, if its JSON has all that ``apply_defaults`` would fill in, in the form it would have.
+    """Decode an object if ``apply_defaults`` would not change it.
 
-    None if it may not be, and for kinds that are few in a cluster and not looked at here: default and decode it then,
-    which also says what is wrong with it.
+    Return None if that is uncertain, or for kinds other than Pod and Node. The caller then applies defaults and decodes
+    normally, which also reports any error.
     """
     known = _STORED.get(type_)
     if known is None:
@@ -83,7 +83,7 @@ def _is_stored_node(node: Node) -> bool:
     )
 
 
-def _is_rounded_both(resources: ResourceRequirements | ResourcesInForce | None) -> bool:
+def _is_rounded_both(resources: ResourceRequirements | ActiveResources | None) -> bool:
     return resources is None or (_are_rounded(resources.requests) and _are_rounded(resources.limits))
 
 

@@ -23,7 +23,7 @@ NO_EXECUTE: Final = "NoExecute"
 #: Effects that keep a pod off a node.
 FILTERED_EFFECTS: Final = frozenset({NO_SCHEDULE, NO_EXECUTE})
 
-#: The gate without which tolerations that compare cover nothing.
+#: The feature gate for the Lt and Gt operators. Without it, such tolerations match nothing.
 COMPARISONS: Final = "TaintTolerationComparisonOperators"
 
 _COMPARING: Final = frozenset({"Lt", "Gt"})
@@ -31,11 +31,11 @@ _INTEGER: Final = re.compile(r"0|-?[1-9][0-9]*", re.ASCII)
 
 
 def tolerates(toleration: Toleration, taint: Taint) -> bool:
-    """Say whether a toleration covers a taint.
+    """Return whether a toleration covers a taint.
 
     An empty effect covers all effects, an empty key all keys, and an empty operator is Equal, which compares values as
     text. Lt and Gt cover a taint whose value is less or greater than their own, where both are integers; what holds
-    without the gate for them is up to ``in_force``.
+    without the gate for them is up to ``active_tolerations``.
     """
     if toleration.effect and toleration.effect != taint.effect:
         return False
@@ -56,19 +56,19 @@ def _compares(toleration: Toleration, taint: Taint) -> bool:
 
 
 def _integer(text: str) -> int | None:
-    """Return the number that a text is the usual notation of, if it fits into an int64."""
+    """Parse a canonical decimal int64, or return None."""
     return parse_int64(text) if _INTEGER.fullmatch(text) else None
 
 
-def in_force(tolerations: tuple[Toleration, ...], *, comparing: bool) -> tuple[Toleration, ...]:
-    """Return the tolerations that count: all with the gate for comparisons, else those that don't compare."""
+def active_tolerations(tolerations: tuple[Toleration, ...], *, comparing: bool) -> tuple[Toleration, ...]:
+    """Return the effective tolerations, dropping those with Lt or Gt unless `comparing` is set."""
     if comparing or not any(toleration.operator in _COMPARING for toleration in tolerations):
         return tolerations
     return tuple(toleration for toleration in tolerations if toleration.operator not in _COMPARING)
 
 
 def tolerated_by_any(taint: Taint, tolerations: Iterable[Toleration]) -> bool:
-    """Say whether one of the tolerations covers the taint."""
+    """Return whether one of the tolerations covers the taint."""
     return any(tolerates(toleration, taint) for toleration in tolerations)
 
 

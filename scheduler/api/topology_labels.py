@@ -1,4 +1,4 @@
-"""The labels by which nodes and volumes tell where they are (k8s.io/api/core/v1/well_known_labels.go)."""
+"""The well-known topology labels of nodes and volumes (k8s.io/api/core/v1/well_known_labels.go)."""
 
 from __future__ import annotations
 
@@ -12,4 +12,4 @@ BETA_ZONE_LABEL: Final = "failure-domain.beta.kubernetes.io/zone"
 BETA_REGION_LABEL: Final = "failure-domain.beta.kubernetes.io/region"
 """What `REGION_LABEL` was called before Kubernetes 1.17."""
 ZONE_DELIMITER: Final = "__"
-"""Between the zones (or regions) of a volume's label (cloud-provider/volume/constants.go, LabelMultiZoneDelimiter)."""
+"""Separates the zones or regions in a volume's label (cloud-provider/volume/constants.go, LabelMultiZoneDelimiter)."""

@@ -80,6 +80,11 @@ def label_value_problems(value: str) -> tuple[str, ...]:
     return tuple(problems)
 
 
+def is_dns_subdomain(name: str) -> bool:
+    """Return whether the name is a lowercase RFC 1123 subdomain."""
+    return not _prefix_problems(name)
+
+
 def invalid(path: str, value: str | tuple[str, ...], detail: str) -> str:
     """Return the text of ``field.Invalid(path, value, detail)``."""
     return f"{path}: Invalid value: {_shown(value)}: {detail}"

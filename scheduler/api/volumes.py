@@ -1,4 +1,4 @@
-"""Volumes of pods and the sources of volumes, as far as the volume plugins read them."""
+"""The fields of pod volumes and volume sources that the volume plugins read."""
 
 from __future__ import annotations
 
@@ -125,7 +125,7 @@ class VsphereVirtualDiskVolumeSource(Model, frozen=True, kw_only=True):
 
 
 class CSIVolumeSource(Model, frozen=True, kw_only=True):
-    """core/v1 CSIVolumeSource: a CSI volume that is written into the pod."""
+    """core/v1 CSIVolumeSource: an inline CSI volume."""
 
     driver: str = ""
     read_only: bool | None = None

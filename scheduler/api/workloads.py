@@ -57,6 +57,9 @@ class PodDisruptionBudgetSpec(Model, frozen=True, kw_only=True):
     """policy/v1 PodDisruptionBudgetSpec."""
 
     selector: LabelSelector | None = None
+    min_available: Int32 | str | None = None
+    max_unavailable: Int32 | str | None = None
+    unhealthy_pod_eviction_policy: str | None = None
 
 
 class PodDisruptionBudgetStatus(Model, frozen=True, kw_only=True):
@@ -64,6 +67,7 @@ class PodDisruptionBudgetStatus(Model, frozen=True, kw_only=True):
 
     disruptions_allowed: Int32 = 0
     disrupted_pods: dict[str, str | None] = field(default_factory=dict)
+    expected_pods: Int32 = 0
 
 
 class PodDisruptionBudget(Model, frozen=True, kw_only=True):

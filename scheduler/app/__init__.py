@@ -1,1 +1,1 @@
-"""Puts the parts together: profiles from a configuration, a scheduler on a cluster."""
+"""The scheduler process: startup, leader election, serving and shutdown."""

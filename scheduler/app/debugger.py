@@ -1,6 +1,6 @@
-"""What SIGUSR2 does: compare the caches with what the API server told, and dump them to the log.
+"""Handles SIGUSR2: compares the caches with the informers and dumps them to the log.
 
-As pkg/scheduler/backend/cache/debugger.
+Source: pkg/scheduler/backend/cache/debugger.
 """
 
 from __future__ import annotations
@@ -22,28 +22,32 @@ log = logging.getLogger(__name__)
 
 
 def differences(actual: Collection[str], cached: Collection[str]) -> tuple[list[str], list[str]]:
-    """What is missing in the cache, and what should not be there, both sorted."""
+    """Return the entries missing from the cache and the redundant ones, both sorted."""
     return sorted(set(actual) - set(cached)), sorted(set(cached) - set(actual))
 
 
 class CacheDebugger:
-    """Compares and dumps; `nodes` gives the names of all nodes and `pods` the uids of all pods of the API server,
-    `others` the uids of those that wait for other schedulers and so are in no cache."""
+    """Compares and dumps the caches.
+
+    `nodes` and `pods` are the API server's node names and pod UIDs. `others` are the UIDs of other schedulers' pending
+    pods, which are not cached.
+    """
 
     def __init__(
         self, scheduler: Scheduler, *, nodes: Iterable[str], pods: Iterable[str], others: Collection[str] = ()
     ) -> None:
         self._scheduler = scheduler
         self._nodes = list(nodes)
-        self._pods = [uid for uid in pods if uid not in others]
+        placed = {pod.uid for pod in scheduler.state.pods}  # includes pending gang members that are assumed
+        self._pods = [uid for uid in pods if uid not in others or uid in placed]
 
     def run(self) -> None:
-        """Both, into the log."""
+        """Log the comparison and the dump."""
         self.compare()
         self.dump()
 
     def compare(self) -> bool:
-        """Whether the caches hold what they should; what is amiss goes into the log."""
+        """Return whether the caches match, and log any mismatch."""
         scheduler = self._scheduler
         cached = {pod.uid for pod in scheduler.state.pods} | {pod.uid for pod in scheduler.unscheduled}
         missed_nodes, redundant_nodes = differences(self._nodes, scheduler.state.nodes.rows)
@@ -55,7 +59,7 @@ class CacheDebugger:
         return not (missed_nodes or redundant_nodes or missed_pods or redundant_pods)
 
     def dump(self) -> None:
-        """Nodes with their pods, and the queue, into the log."""
+        """Log the nodes with their pods, and the queue."""
         names = self._scheduler.state.nodes.rows
         log.info("Dump of cached NodeInfo:\n%s", "\n\n".join(self._node(name) for name in names))
         pending = self._scheduler.queue.pending()
@@ -81,7 +85,7 @@ class CacheDebugger:
 
 
 def debugger_of(scheduler: Scheduler, informers: Informers, resources: PodResources) -> CacheDebugger:
-    """One that compares with what informers have at this moment; `resources` knows the pods of others."""
+    """Return a debugger for the informers' current contents. `resources` lists other schedulers' pending pods."""
     nodes, pods = informers.informer(kinds.NODES), informers.informer(kinds.PODS)
     uids = (pods.uid(*key) for key in pods.keys())  # noqa: SIM118 (a method, not a dict's)
     return CacheDebugger(

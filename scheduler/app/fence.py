@@ -1,24 +1,19 @@
-"""Keeps a process that leads no more from writing, however late it learns of it."""
+"""Keeps a process that does not lead from queueing writes. `client.fencing` stops those that are queued already."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
 from scheduler.client.dispatcher import Dispatcher
-from scheduler.client.errors import BindError
+from scheduler.client.errors import NotLeadingError
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Mapping, Sequence
 
     from scheduler.api.objects import PodCondition
-    from scheduler.client.http import Session
+    from scheduler.client.transport.session import Session
 
-
-class NotLeadingError(BindError):
-    """The pod is the next leader's to bind."""
-
-    def __init__(self) -> None:
-        super().__init__("this process does not hold the lease any more")
+__all__ = ["FencedDispatcher", "NotLeadingError"]
 
 
 async def _refuse() -> Any:
@@ -26,10 +21,10 @@ async def _refuse() -> Any:
 
 
 class FencedDispatcher(Dispatcher):
-    """A dispatcher that begins no bind, deletion or patch of a pod unless `leads` says yes at that moment.
+    """A dispatcher that starts a bind, deletion or pod patch only if `leads` returns True at that moment.
 
-    A process that was suspended for longer than its lease goes on where it stopped, before any timer tells it that
-    the lease is lost. `leads` compares clocks, so it knows.
+    A process suspended for longer than its lease resumes before any timer reports the loss. `leads` reads the clock, so
+    it detects the loss immediately.
     """
 
     def __init__(self, session: Session, *, leads: Callable[[], bool], **settings: Any) -> None:
@@ -41,11 +36,11 @@ class FencedDispatcher(Dispatcher):
         return super().bind(namespace, name, uid, node) if self._leads() else _refuse()
 
     def bind_soon(self, namespace: str, name: str, uid: str, node: str, told: Callable[[bool], None]) -> bool:
-        """Bind a pod without a task; False where this process does not lead, so that `bind` says so."""
+        """Bind a pod without a task. Return False if not leading, so that `bind` reports the error."""
         return self._leads() and super().bind_soon(namespace, name, uid, node, told)
 
     def delete_pod(self, namespace: str, name: str, uid: str) -> Coroutine[Any, Any, bool]:
-        """Delete a pod; whether it was there. Raises NotLeadingError, and what Dispatcher raises."""
+        """Delete a pod and return whether it existed. Raises NotLeadingError or a Dispatcher error."""
         return super().delete_pod(namespace, name, uid) if self._leads() else _refuse()
 
     def patch_pod_status(
@@ -57,7 +52,7 @@ class FencedDispatcher(Dispatcher):
         conditions: Sequence[PodCondition] = (),
         nominated_node_name: str | None = None,
     ) -> None:
-        """Patch a pod's status; dropped where this process does not lead."""
+        """Patch a pod's status, or drop the patch if not leading."""
         if self._leads():
             super().patch_pod_status(
                 namespace, name, uid, conditions=conditions, nominated_node_name=nominated_node_name
@@ -66,5 +61,5 @@ class FencedDispatcher(Dispatcher):
     async def annotate_pod(
         self, namespace: str, name: str, uid: str, change: Callable[[Mapping[str, str]], Mapping[str, str | None]]
     ) -> bool:
-        """Change a pod's annotations; False, with nothing written, where this process does not lead."""
+        """Change a pod's annotations. If not leading, write nothing and return False."""
         return self._leads() and await super().annotate_pod(namespace, name, uid, change)

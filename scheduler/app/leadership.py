@@ -1,4 +1,4 @@
-"""Who schedules: this process always, or while it holds the lease."""
+"""Leader election for the scheduler process."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from scheduler.server.health import Check
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping
 
-    from scheduler.client.http import Session
+    from scheduler.client.transport.session import Session
     from scheduler.config.types import LeaderElection
     from scheduler.metrics.component import ComponentMetrics
 
@@ -20,10 +20,10 @@ log = logging.getLogger(__name__)
 
 
 class Leadership:
-    """The part that a process has in a leader election.
+    """This process's participation in leader election.
 
-    `annotations` are what its Lease tells of it. `run` begins the work once it leads, and calls `lost` when it does so
-    no more. Cancelling `run` gives nothing up: `release` does, to be called when all work has ended.
+    `annotations` are written to the Lease. `run` starts the work on becoming leader and calls `lost` when leadership
+    ends. Cancelling `run` does not release the Lease: call `release` after all work has ended.
     """
 
     def __init__(
@@ -52,16 +52,21 @@ class Leadership:
 
     @property
     def leads(self) -> bool:
-        """Whether this process is the one that schedules, by its own clock."""
+        """Whether this process is the leader, according to its own clock."""
         return self._began and self._elector.is_leader
 
     @property
+    def write_window(self) -> float:
+        """Seconds until another replica may lead; 0 unless this process leads."""
+        return self._elector.write_window if self._began else 0.0
+
+    @property
     def check(self) -> Check:
-        """The health check that fails if the lease ran out without the process having ended over it."""
+        """A health check that fails if the lease has expired but the process has not exited."""
         return Check("leaderElection", self._wrong)
 
     async def run(self, begin: Callable[[], Awaitable[None]], lost: Callable[[], None]) -> None:
-        """Take part until the lease, once held, is lost. `begin` must not wait for the work it starts."""
+        """Run the election until an acquired lease is lost. `begin` must not wait for the work it starts."""
 
         async def started() -> None:
             self._began = True
@@ -76,7 +81,7 @@ class Leadership:
         await self._elector.run(started, ended)
 
     async def release(self, *, within: float) -> None:
-        """Give the lease up, if it is ours, so that a standby need not wait for its end; try it `within` seconds."""
+        """Release the lease if held, so that a standby need not wait for expiry. Give up after `within` seconds."""
         if not self._began:
             return
         self._began = False

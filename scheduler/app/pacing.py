@@ -1,4 +1,4 @@
-"""Dealing with more at a time while many pods come at once."""
+"""Batches network reads during a burst of pods."""
 
 from __future__ import annotations
 
@@ -6,10 +6,11 @@ import asyncio
 import time
 from typing import TYPE_CHECKING, Final
 
+from scheduler.app.read_pause import pause_reads, resume_reads
 from scheduler.config.bursts import BUSY, ROUND
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterable
 
 __all__ = ["Pacer"]
 
@@ -18,25 +19,20 @@ _SPAN: Final = 0.1
 _BUSY: Final = BUSY * _SPAN
 """Attempts in this span that make a burst."""
 _TURNS: Final = 6
-"""Turns of the event loop in a round: from what a watch has read, by way of the informer, the queue, the decision and
-its task, to the request that leaves."""
+"""Loop iterations in a round: enough to take a watch event through the queue and the cycle to the bind request."""
 
 
 class Pacer:
-    """Lets the event loop work in rounds while a burst of pods lasts.
+    """Makes the event loop work in rounds during a burst of pods.
 
-    A round is as long as it takes until 32 pods have come, and at most `interval` seconds; 0 is never.
+    A round lasts as long as 32 pods take to arrive, and at most `interval` seconds; 0 disables rounds. Without rounds
+    the loop wakes several times per pod, with cold CPU caches. Batching saves a quarter to a half of the CPU per pod.
 
-    An event loop that isn't busy wakes for each record that comes over the network: several times a pod, each time
-    with caches that have grown cold. In rounds it finds the records of a few pods at a time, decides on these one
-    after the other, and sends what it has to say of them in one piece. That takes a quarter to a half off the CPU time
-    of a pod, and where the API server shares the machine, it is more pods a second.
+    `began` and `ended` are called when a burst of pods begins and ends. Rounds continue until its events are written
+    (`sent`). Pods and events are counted separately, because 100 pods a second with one event each are not a burst.
 
-    `began` and `ended` are called as a burst of pods begins and ends. Rounds last until what is left of it is done as
-    well (`sent`). The two are not added up: each pod has an event, and a hundred of both in a second are no burst.
-
-    Between two rounds the thread sleeps. There is no waiting when a round takes as long as the interval, nor when
-    fewer pods are tried than make a burst.
+    Between rounds, reading from `transports` is paused. The loop keeps running, so lease renewals and probes are not
+    delayed. There is no pause if a round takes the whole interval. `sleep` replaces the pause, for a simulated `clock`.
     """
 
     def __init__(
@@ -46,8 +42,10 @@ class Pacer:
         began: Callable[[], None] = lambda: None,
         ended: Callable[[], None] = lambda: None,
         clock: Callable[[], float] = time.monotonic,
-        sleep: Callable[[float], None] = time.sleep,
+        sleep: Callable[[float], None] | None = None,
+        transports: Callable[[], Iterable[asyncio.Transport]] = tuple,
     ) -> None:
+        self._transports = transports
         self._interval = interval
         self._burst_begins = began
         self._burst_ends = ended
@@ -68,18 +66,18 @@ class Pacer:
         return self._bursting
 
     def tried(self, pods: int) -> None:
-        """So many pods were tried just now. To be called by what runs in the event loop."""
+        """Count scheduling attempts. Must be called on the event loop."""
         self._count(pods, 0)
 
     def sent(self) -> None:
-        """Something was written that concerns a pod but isn't its bind. To be called as `tried`."""
+        """Count an event that was written. Must be called on the event loop."""
         self._count(0, 1)
 
     def _count(self, pods: int, others: int) -> None:
         if not self._interval:
             return
         if not self._bursting and self._clock() - self._began > _SPAN:
-            self._count_anew()
+            self._reset_counts()
         self._tried += pods
         self._sent += others
         if self._tried >= _BUSY and not self._many_pods:
@@ -88,10 +86,10 @@ class Pacer:
         if max(self._tried, self._sent) >= _BUSY and not self._bursting:
             self._bursting = True
             self._length = self._interval
-            self._count_anew()
+            self._reset_counts()
             self._begin_round(self._began)
 
-    def _count_anew(self) -> None:
+    def _reset_counts(self) -> None:
         self._began = self._clock()
         self._tried = self._sent = 0
 
@@ -116,9 +114,16 @@ class Pacer:
                 self._bursting = False
                 return
             self._length = min(self._interval, passed * ROUND / max(self._tried, 1))
-            self._count_anew()
+            self._reset_counts()
         left = self._round + self._length - now
-        if left > 0:
+        if left <= 0:
+            self._begin_round(now)
+        elif self._sleep is None:
+            asyncio.get_running_loop().call_later(left, self._end_pause, pause_reads(self._transports()))
+        else:
             self._sleep(left)
-            now = self._clock()
-        self._begin_round(now)
+            self._end_pause(())
+
+    def _end_pause(self, paused: Iterable[asyncio.Transport]) -> None:
+        resume_reads(paused)
+        self._begin_round(self._clock())

@@ -1,8 +1,9 @@
-"""The pods behind /metrics/resources, put together from the compact records that are kept of them."""
+"""Reconstructs pods from their cached records for /metrics/resources."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import TYPE_CHECKING, overload
 
 from msgspec.structs import replace
@@ -19,40 +20,46 @@ if TYPE_CHECKING:
 
 
 class PodResources:
-    """All unfinished pods of the cluster: assigned ones, waiting ones, and those that wait for other schedulers.
+    """All non-terminal pods: assigned, pending, and pending for other schedulers.
 
-    `pod` is a handler for the informer of pods: the last kind is kept here, as nothing else needs it.
+    The informer handler `pod` stores the last group here, because nothing else needs it.
     """
 
     def __init__(self, scheduler: Scheduler) -> None:
         self._scheduler = scheduler
         self._others: dict[str, PodInfo] = {}
+        self._finished: set[str] = set()  # Only a Volcano profile watches these.
 
     def pod(self, old: Pod | None, new: Pod | None) -> None:
-        """A pod came, changed or went."""
+        """Handle a pod addition, update or deletion."""
         if new is None:
             assert old is not None
             self._others.pop(old.metadata.uid, None)
+            self._finished.discard(old.metadata.uid)
+        elif new.status.phase in ("Succeeded", "Failed"):
+            self._others.pop(new.metadata.uid, None)
+            self._finished.add(new.metadata.uid)
         elif new.spec.node_name or new.spec.scheduler_name in self._scheduler.profiles:
             self._others.pop(new.metadata.uid, None)
         else:
-            self._others[new.metadata.uid] = self._scheduler.state.info(new)
+            with suppress(Exception):  # EventHandlers reads the same pod, and reports the error
+                self._others[new.metadata.uid] = self._scheduler.state.info(new)
 
     @property
     def others(self) -> frozenset[str]:
-        """The uids of the pods that wait for other schedulers."""
-        return frozenset(self._others)
+        """The UIDs of the pods that are finished, or wait for a Volcano profile or another scheduler."""
+        return frozenset(self._others) | self._finished
 
     def text(self) -> Iterator[bytes]:
-        """The response, in pieces. It shows the pods of the moment when the first piece is asked for."""
+        """Return the response in chunks, from one snapshot of the pods."""
         scheduler = self._scheduler
-        placed = {pod.uid: pod for pod in scheduler.unscheduled}
+        placed = self._others | {pod.uid: pod for pod in scheduler.unscheduled}
         placed.update((pod.uid, pod) for pod in scheduler.state.pods)
-        return pod_resource_metrics(_Pods([*placed.values(), *self._others.values()]))
+        return pod_resource_metrics(_Pods(list(placed.values())))
 
 
 class _Pods(Sequence["Pod"]):
-    """Pods with what counts in metrics, made from their records when they are looked at."""
+    """Pods with the fields that the metrics need, reconstructed from their records on access."""
 
     def __init__(self, records: list[PodInfo]) -> None:
         self._records = records

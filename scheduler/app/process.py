@@ -1,22 +1,22 @@
-"""The scheduler as a process: its event loop, its signals, its exit code."""
+"""Runs the scheduler as a process: sets up the event loop and signal handlers, and returns the exit code."""
 
 from __future__ import annotations
 
 import asyncio
 import logging
-import os
 import signal
 from typing import TYPE_CHECKING, Final
 
+from scheduler.app.periodic import relax_collection
 from scheduler.app.service import SchedulerService
-from scheduler.app.upkeep import relax_collection
+from scheduler.app.watchdog import exit_now
 from scheduler.kernels.compiled import compiled
 from scheduler.version import KUBERNETES_VERSION, __version__
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from scheduler.app.settings import Settings
+    from scheduler.assembly.settings import Settings
 
 log = logging.getLogger(__name__)
 
@@ -25,7 +25,7 @@ _AT_ONCE: Final = 1
 
 
 def run_process(settings: Settings) -> int:
-    """Run the scheduler until a signal, a failure or the loss of the lease; the exit code. Raises StartError."""
+    """Run until a signal, a failure or the loss of the lease, and return the exit code. Raises StartError."""
     relax_collection()
     with asyncio.Runner(loop_factory=_loop_factory()) as runner:
         return runner.run(_run(settings))
@@ -48,21 +48,21 @@ async def _run(settings: Settings) -> int:
 
 
 class StopSignals:
-    """SIGTERM and SIGINT: the first asks the process to stop, the second ends it where it is."""
+    """Handles SIGTERM and SIGINT: the first signal starts a graceful shutdown, and the second exits immediately."""
 
-    def __init__(self, stop: Callable[[], None], *, leave: Callable[[int], object] = os._exit) -> None:
+    def __init__(self, stop: Callable[[], None], *, leave: Callable[[int], object] = exit_now) -> None:
         self._stop = stop
         self._leave = leave
         self._received = False
 
     def install(self) -> None:
-        """Take the signals over from the running loop's process."""
+        """Install the signal handlers on the running loop."""
         loop = asyncio.get_running_loop()
         for number in (signal.SIGTERM, signal.SIGINT):
             loop.add_signal_handler(number, self.received, number)
 
     def received(self, number: int) -> None:
-        """A signal came."""
+        """Handle a signal."""
         name = signal.Signals(number).name
         if self._received:
             log.warning("%s again: ending at once", name)

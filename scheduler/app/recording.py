@@ -1,15 +1,15 @@
-"""What a scheduler process keeps of its attempts, and writes to the pods, as its settings ask for."""
+"""Sets up decision records and pod annotations according to the settings."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from scheduler.app.annotating import Annotator
-from scheduler.explain.store import RecordStore
+from scheduler.app.pod_annotations import Annotator
+from scheduler.explain.recording.store import RecordStore
 
 if TYPE_CHECKING:
-    from scheduler.app.annotating import PodAnnotations
-    from scheduler.app.settings import Settings
+    from scheduler.app.pod_annotations import PodAnnotations
+    from scheduler.assembly.settings import Settings
     from scheduler.client.supervise import Supervisor
     from scheduler.cycle.journal import Journal
     from scheduler.cycle.scheduler import Scheduler
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class Recording:
-    """The records of one scheduler. `records` are None where none are kept; nothing is written to pods then either."""
+    """The records of one scheduler. If recording is off, `records` is None and no annotations are written."""
 
     def __init__(self, settings: Settings, writer: PodAnnotations, metrics: SchedulerMetrics) -> None:
         wanted = settings.records > 0 and settings.record_bytes > 0
@@ -28,17 +28,17 @@ class Recording:
 
     @property
     def journal(self) -> Journal | None:
-        """What the scheduler tells of each attempt."""
+        """The journal that the scheduler reports each attempt to."""
         return self.records if self._annotator is None else self._annotator
 
     def watch(self, scheduler: Scheduler) -> None:
-        """Follow this scheduler: which of its pods wait, and whether it has a moment for annotations."""
+        """Attach to a scheduler, to track its pending pods and write annotations only when it is idle."""
         if self.records is not None:
             self.records.watch(scheduler)
         if self._annotator is not None:
             self._annotator.yield_to(lambda: scheduler.queue.ready)
 
     def start(self, supervisor: Supervisor) -> None:
-        """Begin to write annotations, if that is wanted."""
+        """Start writing annotations, if enabled."""
         if self._annotator is not None:
             supervisor.start(self._annotator.run(), "annotations of decisions")

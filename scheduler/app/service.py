@@ -1,39 +1,44 @@
-"""A scheduler on a real cluster, from its start to its end."""
+"""Wires up the scheduler for a real cluster, and runs it from startup to shutdown."""
 
 from __future__ import annotations
 
 import asyncio
 import logging
+import math
 import random
 from contextlib import AsyncExitStack
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
-from scheduler.app.assembly import assemble, connect
-from scheduler.app.config_file import follow
 from scheduler.app.debugger import debugger_of
-from scheduler.app.ending import Ending, wind_down
-from scheduler.app.explaining import LiveDecisions
-from scheduler.app.extenders import warn_of_slow_extenders
+from scheduler.app.explain_backend import LiveDecisions
 from scheduler.app.fence import FencedDispatcher
 from scheduler.app.leadership import Leadership
 from scheduler.app.pacing import Pacer
+from scheduler.app.periodic import freeze_heap, start_periodic_tasks
 from scheduler.app.pod_resources import PodResources
-from scheduler.app.reach import SERVING_CERTIFICATE
 from scheduler.app.recording import Recording
-from scheduler.app.running import RunningConfiguration
 from scheduler.app.serving import start_server
+from scheduler.app.shutdown import ExitReason, shut_down
 from scheduler.app.transport import Transport, open_transport
-from scheduler.app.upkeep import spare_heap, start_upkeep
+from scheduler.app.watchdog import Watchdog
+from scheduler.assembly.build import assemble, connect
+from scheduler.assembly.extenders import warn_of_slow_extenders
+from scheduler.assembly.skew import VersionMonitor
 from scheduler.client import kinds
 from scheduler.client.dispatcher import WriteSettings
 from scheduler.client.eventwriter import EventSettings
+from scheduler.client.fencing import WriteFence
 from scheduler.client.informers import Informers, SyncTimeoutError
+from scheduler.client.reflector import WatchSettings
 from scheduler.client.supervise import Supervisor, TaskDiedError
-from scheduler.client.tunnel import fingerprint
+from scheduler.client.transport.tunnel import fingerprint
 from scheduler.config.features import known_gates
 from scheduler.cycle.gauges import wire
 from scheduler.metrics.component import ComponentMetrics
 from scheduler.metrics.scheduler_metrics import SchedulerMetrics
+from scheduler.operator.active_config import ActiveConfiguration
+from scheduler.operator.config_reload import follow
+from scheduler.remote.leader import SERVING_CERTIFICATE
 from scheduler.server.health import Check
 from scheduler.version import KUBERNETES_VERSION, __version__
 
@@ -41,15 +46,20 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from scheduler.app.debugger import CacheDebugger
-    from scheduler.app.profile_operator import ProfileOperator
-    from scheduler.app.settings import Settings
+    from scheduler.app.volcano import VolcanoService
+    from scheduler.assembly.settings import Settings
+    from scheduler.cache.pods import PodInfo
     from scheduler.client.dispatcher import Dispatcher
+    from scheduler.cycle.handlers import EventHandlers
     from scheduler.cycle.scheduler import Scheduler
+    from scheduler.operator.controller import ProfileOperator
     from scheduler.server.secure import SecureServer
 
 log = logging.getLogger(__name__)
 
 _SYNC_PATIENCE: Final = 30.0
+_QUIET_WATCH: Final = 0.5
+"""Seconds without data after which pausing a watch between burst rounds costs more than it saves."""
 
 
 class SchedulerService:
@@ -62,6 +72,7 @@ class SchedulerService:
         self._settings = settings
         self._on_signals_taken = on_signals_taken
         self._operator: ProfileOperator | None = None
+        self._volcano: VolcanoService | None = None
         self._supervisor = Supervisor()
         gates = settings.options.feature_gates
         disabled = settings.options.disabled_metrics
@@ -72,16 +83,18 @@ class SchedulerService:
             (gate.name, "" if gate.stage == "GA" else gate.stage, gates.enabled(gate.name))
             for gate in known_gates().values()
         )
-        self._ending: asyncio.Future[Ending] | None = None
+        self._ending: asyncio.Future[ExitReason] | None = None
         self._asked_to_stop = False
         self._synced = False
+        self._handlers: EventHandlers | None = None
+        self._version = VersionMonitor()
         self._debugger: Callable[[], CacheDebugger] | None = None
         self._server: SecureServer | None = None
 
     def stop(self) -> None:
-        """Ask for an orderly end."""
+        """Request a graceful shutdown."""
         self._asked_to_stop = True
-        self._end(Ending.STOPPED)
+        self._end(ExitReason.STOPPED)
 
     def debug(self) -> None:
         """Compare the caches and dump them to the log."""
@@ -89,51 +102,60 @@ class SchedulerService:
             self._debugger().run()
 
     async def run(self) -> int:
-        """Schedule; the exit code of the process. Raises StartError where it can't even begin."""
+        """Schedule until shutdown and return the exit code. Raises StartError if startup fails."""
         self._ending = asyncio.get_running_loop().create_future()
         if self._asked_to_stop:
-            self._end(Ending.STOPPED)
+            self._end(ExitReason.STOPPED)
         async with AsyncExitStack() as stack:
-            transport = await open_transport(self._settings, self._component, stack)
+            leadership: Leadership | None = None
+            fence = WriteFence(
+                lambda: math.inf if leadership is None else leadership.write_window,
+                on_rejected=self._metrics.writes_fenced.labels().inc,
+            )
+            transport = await open_transport(self._settings, self._component, stack, fence=fence)
             leadership = self._leadership(transport)
-            pacer = Pacer(
-                self._settings.burst_interval,
-                began=lambda: writer.hold_events(),
-                ended=lambda: writer.release_events(),
-            )
-            writer = FencedDispatcher(
-                transport.objects,
-                leads=lambda: leadership is None or leadership.leads,
-                event_session=transport.events,
-                settings=WriteSettings(events=EventSettings(patience=self._settings.burst_event_delay)),
-                on_event_dropped=self._metrics.events_dropped.labels().inc,
-                on_event_sent=pacer.sent,
-            )
+            writer, pacer = self._writer(transport, fence, lambda uid: scheduler.unscheduled.get(uid))
             recording = Recording(self._settings, writer, self._metrics)
-            scheduler = self._assemble(writer, recording, pacer)
-            informers = Informers(transport.objects)
-            connect(scheduler, informers)
+            scheduler = self._assemble(writer, recording, pacer, fence)
+            informers = self._informers(transport)
+            scheduler.paused = lambda: informers.stale_reason() is not None
+            self._handlers = connect(scheduler, informers)
             resources = PodResources(scheduler)
-            informers.informer(kinds.PODS).add_handler(resources.pod)
+            informers.informer(kinds.PODS).add_handler(scheduler.lock.deferring(resources.pod))
             self._debugger = lambda: debugger_of(scheduler, informers, resources)
-            running = RunningConfiguration(scheduler, self._settings)
+            running = ActiveConfiguration(scheduler, self._settings)
             self._operator = self._profile_operator(scheduler, running, transport, leadership)
-            server = self._server = await self._serve(stack, leadership, running, resources, scheduler, recording)
+            self._volcano = self._volcano_service(scheduler, informers, transport)
+            watchdog = Watchdog(scheduler.lock, self._settings.stall_timeout, lambda: self._end(ExitReason.FAILED))
+            server = self._server = await self._serve(
+                stack,
+                leadership,
+                running,
+                resources,
+                scheduler,
+                recording,
+                live=watchdog.check,
+                fresh=Check("cache-fresh", informers.stale_reason),
+            )
+            if self._settings.stall_timeout:
+                self._supervisor.start(watchdog.run(), "watchdog")
             watch = asyncio.create_task(self._watch(), name="watch over background tasks")
             self._supervisor.start(
                 self._work(scheduler, informers, leadership, recording), "start and leader election", may_end=True
             )
             self._follow_file(running)
+            self._supervisor.start(self._version.run(transport.objects), "cluster version")
             try:
                 ending = await self._ending
             finally:
-                await wind_down(
+                await shut_down(
                     scheduler,
                     writer,
                     self._supervisor,
                     leadership=leadership,
                     server=server,
                     grace=self._settings.grace,
+                    fence=fence,
                 )
                 await watch
         log.info("Berth has ended")
@@ -141,14 +163,38 @@ class SchedulerService:
 
     # parts
 
-    def _assemble(self, writer: Dispatcher, recording: Recording, pacer: Pacer) -> Scheduler:
+    def _writer(
+        self, transport: Transport, fence: WriteFence, unbound: Callable[[str], PodInfo | None]
+    ) -> tuple[Dispatcher, Pacer]:
+        """Return the dispatcher and the pacer that batches its work. `unbound` looks up a pending pod by UID."""
+        pacer = Pacer(
+            self._settings.burst_interval,
+            began=lambda: writer.hold_events(),
+            ended=lambda: writer.release_events(),
+            transports=lambda: [*transport.objects.transports(_QUIET_WATCH), *transport.events.transports()],
+        )
+        writer = FencedDispatcher(
+            transport.objects,
+            leads=lambda: fence.is_open,
+            event_session=transport.events,
+            settings=WriteSettings(events=EventSettings(patience=self._settings.burst_event_delay)),
+            on_event_dropped=self._metrics.events_dropped.labels().inc,
+            on_event_sent=pacer.sent,
+            unbound_version=lambda uid: pod.resource_version if (pod := unbound(uid)) else "",
+        )
+        return writer, pacer
+
+    def _assemble(self, writer: Dispatcher, recording: Recording, pacer: Pacer, fence: WriteFence) -> Scheduler:
         settings = self._settings
         checked = None
         if settings.self_check:
             from scheduler.cycle import self_check
 
             checked = self_check.check
-        warn_of_slow_extenders(settings.config)
+        warn_of_slow_extenders(settings.config, settings.stall_timeout)
+        volcano: dict[str, Any] = (
+            {"volcano": settings.volcano.conf, "volcano_name": settings.volcano.name} if settings.volcano else {}
+        )
         scheduler = assemble(
             settings.config,
             registry=settings.registry,
@@ -161,11 +207,25 @@ class SchedulerService:
             checked=checked,
             journal=recording.journal,
             histories=recording.records is not None,
+            **volcano,
         )
         wire(scheduler)
         scheduler.on_tried = pacer.tried
+        scheduler.bind_clears_nomination = lambda: self._version.current.clears_nomination_on_bind
+        for extender in scheduler.extenders:
+            extender.fence(lambda: fence.is_open)
         recording.watch(scheduler)
         return scheduler
+
+    def _informers(self, transport: Transport) -> Informers:
+        repairs = self._metrics.cache_repairs
+        informers = Informers(
+            transport.objects,
+            settings=WatchSettings(reconcile_period=self._settings.reconcile_period),
+            on_repair=lambda resource, difference, count: repairs.labels(resource, difference).inc(count),
+        )
+        self._metrics.cache_staleness.read(lambda: {(name,): age for name, age in informers.staleness().items()})
+        return informers
 
     def _leadership(self, transport: Transport) -> Leadership | None:
         election = self._settings.config.leader_election
@@ -174,20 +234,20 @@ class SchedulerService:
         return Leadership(election, transport.lease, self._component, self._serving_certificate)
 
     def _serving_certificate(self) -> dict[str, str]:
-        """What the Lease tells of the leader, so that whoever asks it can be sure that it is the one."""
+        """Return the Lease annotation with which clients verify the leader's certificate."""
         certificate = b"" if self._server is None else self._server.certificate
         return {SERVING_CERTIFICATE: fingerprint(certificate)} if certificate else {}
 
     def _profile_operator(
         self,
         scheduler: Scheduler,
-        running: RunningConfiguration,
+        running: ActiveConfiguration,
         transport: Transport,
         leadership: Leadership | None,
     ) -> ProfileOperator | None:
         if not self._settings.scheduler_profiles:
             return None
-        from scheduler.app.profile_operator import ProfileOperator
+        from scheduler.operator.controller import ProfileOperator
 
         return ProfileOperator(
             scheduler,
@@ -198,7 +258,16 @@ class SchedulerService:
             on_signals_taken=self._on_signals_taken,
         )
 
-    def _follow_file(self, running: RunningConfiguration) -> None:
+    def _volcano_service(self, scheduler: Scheduler, source: Informers, transport: Transport) -> VolcanoService | None:
+        if self._settings.volcano is None:
+            return None
+        from scheduler.app.volcano import VolcanoService
+
+        return VolcanoService(self._settings.volcano, scheduler, source, transport, self._on_signals_taken)
+
+    def _follow_file(self, running: ActiveConfiguration) -> None:
+        if self._volcano is not None:
+            self._volcano.follow_conf(self._supervisor, running)
         source = self._settings.source
         if source:
             operator = self._operator
@@ -210,10 +279,13 @@ class SchedulerService:
         self,
         stack: AsyncExitStack,
         leadership: Leadership | None,
-        running: RunningConfiguration,
+        running: ActiveConfiguration,
         resources: PodResources,
         scheduler: Scheduler,
         recording: Recording,
+        *,
+        live: Check,
+        fresh: Check,
     ) -> SecureServer | None:
         def leads() -> bool:
             return leadership is None or leadership.leads
@@ -228,8 +300,16 @@ class SchedulerService:
             resource_metrics=resources.text,
             leads=leads,
             health=health,
-            readiness=readiness,
-            decisions=LiveDecisions(scheduler, recording.records, leads=leads, synced=lambda: self._synced),
+            readiness=[*readiness, fresh],
+            liveness=[live],
+            lock=scheduler.lock,
+            decisions=LiveDecisions(
+                scheduler,
+                recording.records,
+                leads=leads,
+                synced=lambda: self._synced,
+                version=lambda: self._version.current,
+            ),
         )
 
     def _shutting_down(self) -> str | None:
@@ -243,8 +323,8 @@ class SchedulerService:
     async def _work(
         self, scheduler: Scheduler, informers: Informers, leadership: Leadership | None, recording: Recording
     ) -> None:
-        """Read the cluster, and schedule as soon as it is known and this process is the one to do so."""
-        start_upkeep(scheduler, self._supervisor)
+        """Sync the caches, acquire the lease, and start scheduling."""
+        start_periodic_tasks(scheduler, self._supervisor)
         if leadership is None:
             await self._sync(informers)
             await self._schedule(scheduler, recording)
@@ -253,20 +333,18 @@ class SchedulerService:
         if not late:
             await self._sync(informers)
 
-        async def synchronized() -> None:
-            await self._sync(informers)
+        async def take_over() -> None:
+            # A standby's cache can lack the last binds of the previous leader.
+            await (self._sync(informers) if late else informers.wait_until_current())
             await self._schedule(scheduler, recording)
 
         async def lead() -> None:
-            if late:
-                self._supervisor.start(synchronized(), "start of the caches", may_end=True)
-            else:
-                self._supervisor.start(self._schedule(scheduler, recording), "start of scheduling", may_end=True)
+            self._supervisor.start(take_over(), "start of scheduling", may_end=True)
 
         def lost() -> None:
             scheduler.stop()
             log.error("leaderelection lost")
-            self._end(Ending.LEASE_LOST)
+            self._end(ExitReason.LEASE_LOST)
 
         await leadership.run(lead, lost)
 
@@ -276,33 +354,37 @@ class SchedulerService:
             try:
                 await informers.wait_for_sync(_SYNC_PATIENCE)
                 break
-            except SyncTimeoutError as problem:
-                log.warning("still waiting for the caches: %s", problem)
-        spare_heap()
+            except SyncTimeoutError as exc:
+                log.warning("still waiting for the caches: %s", exc)
+        freeze_heap()
         self._synced = True
         log.info("Caches are synchronized: %d nodes, %d pods", *_sizes(informers))
 
     async def _schedule(self, scheduler: Scheduler, recording: Recording) -> None:
-        """Begin to take pods, by the profiles that SchedulerProfiles want if they can be read in time."""
+        """Load the SchedulerProfiles if they can be read in time, then start the scheduling loop."""
         operator = self._operator
         if operator is not None:
             await operator.load()
             self._supervisor.start(operator.run(), "SchedulerProfiles")
             self._supervisor.start(operator.write_statuses(), "statuses of SchedulerProfiles")
+        if self._handlers is not None:
+            self._handlers.errors.repeat_events()  # The fence dropped them while this replica was a standby.
         recording.start(self._supervisor)
+        if self._volcano is not None:
+            self._volcano.lead(self._supervisor)
         log.info("Scheduling pods of %s", ", ".join(scheduler.profiles))
         self._supervisor.start(scheduler.run(), "scheduling", may_end=True)
 
-    def _end(self, why: Ending) -> None:
+    def _end(self, why: ExitReason) -> None:
         if self._ending is not None and not self._ending.done():
             self._ending.set_result(why)
 
     async def _watch(self) -> None:
         try:
             await self._supervisor.wait()
-        except TaskDiedError as problem:
-            log.critical("%s", problem)
-            self._end(Ending.FAILED)
+        except TaskDiedError as exc:
+            log.critical("%s", exc)
+            self._end(ExitReason.FAILED)
 
 
 def _sizes(informers: Informers) -> tuple[int, int]:

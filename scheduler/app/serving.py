@@ -1,4 +1,4 @@
-"""The HTTPS server of a scheduler process: what it shows, and whom it asks who may see it."""
+"""Sets up the scheduler's HTTPS server: endpoints, authentication and authorization."""
 
 from __future__ import annotations
 
@@ -8,13 +8,16 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from scheduler.app.problems import StartError
 from scheduler.app.transport import find_cluster
-from scheduler.client.http import Session
+from scheduler.assembly.errors import StartError
+from scheduler.client.auth import kubeconfig_paths
+from scheduler.client.transport.session import Session
+from scheduler.concurrency.state_lock import StateLock
 from scheduler.config.render import to_json_value
 from scheduler.metrics.exposition import render
 from scheduler.server.endpoints import Endpoints
 from scheduler.server.explain import ROOT, ExplainApi
+from scheduler.server.health import PING
 from scheduler.server.options import ServerOptions
 from scheduler.server.page.handler import PATH as PAGE_PATH
 from scheduler.server.page.handler import serve_page
@@ -28,7 +31,7 @@ if TYPE_CHECKING:
 
     from prometheus_client import CollectorRegistry
 
-    from scheduler.app.settings import Settings
+    from scheduler.assembly.settings import Settings
     from scheduler.config.options import Options
     from scheduler.config.types import KubeSchedulerConfiguration
     from scheduler.server.endpoints import Handler
@@ -49,11 +52,13 @@ async def start_server(
     readiness: Sequence[Check],
     configuration: Callable[[], KubeSchedulerConfiguration] | None = None,
     decisions: Provider | None = None,
+    liveness: Sequence[Check] = (),
+    lock: StateLock | None = None,
 ) -> SecureServer | None:
-    """Begin to serve; None if --secure-port is 0. Raises StartError (SettingsError for bad credentials).
+    """Start the server, or return None if --secure-port is 0. Raises StartError (SettingsError for bad credentials).
 
-    `configuration` is what is in force, where that may change. Without `decisions` there are neither the decisions API
-    nor the page, which shows what the API knows.
+    `configuration` returns the active configuration, if that can change. Without `decisions`, neither the decisions API
+    nor the web UI is served. Requests to that API wait for `lock`.
     """
     if settings.options.secure_port == 0:
         return None
@@ -66,31 +71,33 @@ async def start_server(
         version=__version__,
         kubernetes_version=KUBERNETES_VERSION,
         healthz=health,
+        livez=[PING, *liveness],
         readyz=readiness,
-        extra={} if decisions is None else _explaining(decisions),
+        extra={} if decisions is None else _explaining(decisions, lock or StateLock()),
     )
     try:
-        server = SecureServer(server_options(settings), endpoints, await _access(settings.options, stack))
+        server = SecureServer(server_options(settings), endpoints, await _access(settings, stack))
         await server.start()
-    except (ServerError, ValueError) as problem:
-        raise StartError(str(problem)) from problem
+    except (ServerError, ValueError) as exc:
+        raise StartError(str(exc)) from exc
     return server
 
 
-def _explaining(decisions: Provider) -> Mapping[str, Handler]:
-    """What shows decisions, by path."""
-    return {f"{ROOT}/*": ExplainApi(decisions, version=__version__).handle, PAGE_PATH: serve_page}
+def _explaining(decisions: Provider, lock: StateLock) -> Mapping[str, Handler]:
+    """Return the handlers of the decisions API and the web UI, by path."""
+    api = ExplainApi(decisions, version=__version__)
+    return {f"{ROOT}/*": lambda request: lock.between_attempts(api.handle(request)), PAGE_PATH: serve_page}
 
 
 def server_options(settings: Settings) -> ServerOptions:
-    """The flags that concern the server."""
+    """Return the flags that concern the server."""
     common = set(ServerOptions.__dataclass_fields__) & set(settings.options.__struct_fields__)
     values: dict[str, Any] = {name: getattr(settings.options, name) for name in common}
     return ServerOptions(profiling=settings.config.enable_profiling, **values)
 
 
 def flag_values(options: Options) -> Mapping[str, str]:
-    """All flags with their values as texts, for /flagz."""
+    """Return all flags with their values as texts, for /flagz."""
     values = {name: getattr(options, name) for name in options.__struct_fields__ if name != "ignored"}
     values["feature_gates"] = [f"{name}={str(on).lower()}" for name, on in options.feature_gates.explicit.items()]
     return {name.replace("_", "-"): _text(value) for name, value in values.items()}
@@ -102,10 +109,11 @@ def _text(value: object) -> str:
     return ",".join(map(str, value)) if isinstance(value, tuple | list) else str(value)
 
 
-async def _access(options: Options, stack: AsyncExitStack) -> Access:
-    """The API server as the judge of requests: by the given kubeconfigs, or the one that the process runs in."""
-    authentication = await _reviewer("authentication", options.authentication_kubeconfig, stack)
-    authorization = await _reviewer("authorization", options.authorization_kubeconfig, stack)
+async def _access(settings: Settings, stack: AsyncExitStack) -> Access:
+    """Delegate authentication and authorization to the API server, using the kubeconfigs or in-cluster credentials."""
+    options = settings.options
+    authentication = await _reviewer("authentication", options.authentication_kubeconfig, settings, stack)
+    authorization = await _reviewer("authorization", options.authorization_kubeconfig, settings, stack)
     tokens = cluster_client_ca = authorizer = None
     if authentication is not None:
         tokens = KubernetesReviews(_poster(authentication), token_ttl=options.authentication_token_webhook_cache_ttl)
@@ -119,12 +127,19 @@ async def _access(options: Options, stack: AsyncExitStack) -> Access:
     return Access(tokens=tokens, authorizer=authorizer, cluster_client_ca=cluster_client_ca)
 
 
-async def _reviewer(what: str, kubeconfig: str, stack: AsyncExitStack) -> Session | None:
+async def _reviewer(what: str, kubeconfig: str, settings: Settings, stack: AsyncExitStack) -> Session | None:
     if not kubeconfig and not os.environ.get("KUBERNETES_SERVICE_HOST"):
         log.warning("no --%s-kubeconfig: only paths that are open to all can be read", what)
         return None
-    # Whoever can reach the port makes us ask, so these requests must not use up the limit of the others.
-    return await stack.enter_async_context(Session(await find_cluster(kubeconfig), qps=0))
+    # If this is the scheduler's own kubeconfig, its current context may be another cluster than the scheduled one.
+    own = kubeconfig_paths(settings.config.client_connection.kubeconfig)
+    context = settings.context if kubeconfig and _files(kubeconfig) <= _files(own) else ""
+    # Any client of the port can trigger a review, so reviews must not consume the other sessions' rate limit.
+    return await stack.enter_async_context(Session(await find_cluster(kubeconfig, context=context), qps=0))
+
+
+def _files(paths: str) -> set[str]:
+    return {os.path.realpath(os.path.expanduser(path)) for path in paths.split(os.pathsep)}
 
 
 def _poster(session: Session) -> Any:

@@ -1,4 +1,4 @@
-"""The sessions that a scheduler process talks to the API server over, and what they count."""
+"""Opens the scheduler's API server sessions and records their request metrics."""
 
 from __future__ import annotations
 
@@ -6,14 +6,15 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from scheduler.app.problems import SettingsError
+from scheduler.assembly.errors import SettingsError
 from scheduler.client.auth import AuthError, Connection, connect
-from scheduler.client.http import Session
+from scheduler.client.transport.session import Session
 
 if TYPE_CHECKING:
     from contextlib import AsyncExitStack
 
-    from scheduler.app.settings import Settings
+    from scheduler.assembly.settings import Settings
+    from scheduler.client.fencing import WriteFence
     from scheduler.metrics.component import ComponentMetrics
     from scheduler.metrics.instruments import CounterSeries, HistogramSeries
 
@@ -26,7 +27,7 @@ class RequestMetrics:
         self._known: dict[tuple[str, str, str], tuple[CounterSeries, HistogramSeries]] = {}
 
     def request_done(self, *, method: str, host: str, code: str, seconds: float) -> None:
-        """A request was answered, or failed."""
+        """Record a completed or failed request."""
         series = self._known.get((code, method, host))
         if series is None:
             series = self._known[code, method, host] = self._metrics.request_series(code, method, host)
@@ -35,16 +36,18 @@ class RequestMetrics:
         durations.observe(seconds)
 
     def request_throttled(self, *, method: str, host: str, seconds: float) -> None:
-        """A request waited for the client's own limit, which has no metric here."""
+        """Do nothing: client-side throttling has no metric here."""
 
     def request_retried(self, *, method: str, host: str, code: str) -> None:
-        """A request is sent again."""
+        """Count a retry."""
         self._metrics.request_retry(code, method, host)
 
 
 class Transport(msgspec.Struct, frozen=True):
-    """Sessions with a rate limit each, as kube-scheduler's clients have: one for objects and binds, one for events,
-    one for the lease, whose renewals must not wait behind anything."""
+    """Separately rate-limited sessions for objects and binds, for events, and for the lease.
+
+    kube-scheduler splits its clients in the same way. Lease renewals must never wait behind other requests.
+    """
 
     connection: Connection
     objects: Session
@@ -52,22 +55,31 @@ class Transport(msgspec.Struct, frozen=True):
     lease: Session
 
 
-async def find_cluster(kubeconfig: str, *, master: str = "", context: str = "") -> Connection:
-    """Address and credentials of the API server. Raises SettingsError."""
+async def find_cluster(
+    kubeconfig: str, *, master: str = "", context: str = "", prefer_in_cluster: bool = True
+) -> Connection:
+    """Return the API server's address and credentials. Raises SettingsError."""
     try:
-        return await connect(kubeconfig or None, master=master, context=context or None)
-    except AuthError as problem:
-        raise SettingsError(str(problem)) from problem
+        return await connect(
+            kubeconfig or None, master=master, context=context or None, prefer_in_cluster=prefer_in_cluster
+        )
+    except AuthError as exc:
+        raise SettingsError(str(exc)) from exc
 
 
-async def open_transport(settings: Settings, metrics: ComponentMetrics, stack: AsyncExitStack) -> Transport:
-    """The sessions, open until `stack` is closed. Raises SettingsError where credentials can't be used."""
+async def open_transport(
+    settings: Settings, metrics: ComponentMetrics, stack: AsyncExitStack, *, fence: WriteFence | None = None
+) -> Transport:
+    """Open the sessions, which close with `stack`. Raises SettingsError for unusable credentials.
+
+    All writes except those of the lease have to pass `fence`.
+    """
     client = settings.config.client_connection
-    connection = await find_cluster(client.kubeconfig, master=settings.options.master)
+    connection = await find_cluster(client.kubeconfig, master=settings.options.master, context=settings.context)
     observer = RequestMetrics(metrics)
 
-    async def session() -> Session:
-        opened = Session(connection, qps=client.qps, burst=client.burst, observer=observer)
+    async def session(fence: WriteFence | None) -> Session:
+        opened = Session(connection, qps=client.qps, burst=client.burst, observer=observer, fence=fence)
         return await stack.enter_async_context(opened)
 
-    return Transport(connection, await session(), await session(), await session())
+    return Transport(connection, await session(fence), await session(fence), await session(None))

@@ -1,4 +1,4 @@
-"""What pods take, as columns like those of the node table."""
+"""Converts pod usages to columns in the layout of the node table."""
 
 from __future__ import annotations
 
@@ -17,12 +17,13 @@ if TYPE_CHECKING:
 def amounts(table: NodeTable, usages: Sequence[Usage]) -> npt.NDArray[np.int64]:
     """int64[resources + 3, usages]: requests in the order of the table, nonzero CPU and memory, and 1 for the pod.
 
-    Resources that the table does not know yet get a place there first.
+    Resources without an index in the table are left out: no node offers them.
     """
-    indices = {name: table.resource(name) for usage in usages for name in usage.requests}
-    found = np.zeros((len(table.resources) + 3, len(usages)), np.int64)
+    indices = table.resources
+    found = np.zeros((max(indices.values()) + 4, len(usages)), np.int64)
     for column, usage in enumerate(usages):
         for name, amount in usage.requests.items():
-            found[indices[name], column] = amount
+            if name in indices:
+                found[indices[name], column] = amount
         found[-3:, column] = usage.nonzero_cpu, usage.nonzero_memory, 1
     return found

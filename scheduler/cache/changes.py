@@ -1,4 +1,4 @@
-"""What changed, and where: the log by which cached vectors find the rows that they must compute anew."""
+"""The change log from which cached vectors find the rows to recompute."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ class Change(enum.IntFlag):
 
     NONE = 0
     NODE = 1 << 0
-    """The node came or went (all else of it changed as well)."""
+    """The node was added or removed, which also changes everything else."""
     LABELS = 1 << 1
     TAINTS = 1 << 2
     """Taints, or spec.unschedulable."""
@@ -29,24 +29,24 @@ class Change(enum.IntFlag):
     CONDITIONS = 1 << 8
     ANNOTATIONS = 1 << 9
     PODS = 1 << 10
-    """A pod came or went, whatever it requests."""
+    """A pod was added, removed or changed, regardless of its requests."""
     ALL = (1 << 11) - 1
 
 
 _KEEP: Final = 1 << 16
-"""Entries kept before the older half is dropped; whoever is behind that starts over."""
+"""The log length at which the older half is dropped. Readers that fall behind recompute everything."""
 
 _FEW: Final = 16
-"""As many entries are gone through one by one."""
+"""The most entries that `only_row` scans."""
 
 
 class ChangeLog:
-    """An append-only list of (row, value) with a start that moves on.
+    """An append-only log of (row, value) whose oldest entries are dropped.
 
-    For node changes the value is a `Change`; counters use it for the difference in the count.
+    The value is a `Change` for nodes, and a count delta for counters.
     """
 
-    __slots__ = ("_asked", "_ends", "_latest", "_rows", "_start", "_values")
+    __slots__ = ("_ends", "_latest", "_recorded", "_rows", "_start", "_values")
 
     def __init__(self) -> None:
         self._rows: list[int] = []
@@ -55,8 +55,8 @@ class ChangeLog:
         self._latest: dict[int, int] = {}
         """By value, the position after its newest entry; there are few distinct ones."""
         self._ends: dict[int, int] = {}
-        self._asked: dict[tuple[int, int], npt.NDArray[np.intp]] = {}
-        """Answers of `end_of` and `rows` since the last change: the vectors of one shape all ask the same."""
+        self._recorded: dict[tuple[int, int], npt.NDArray[np.intp]] = {}
+        """Cached results of `end_of` and `rows` since the last change. A shape's vectors repeat the same queries."""
 
     @property
     def end(self) -> int:
@@ -64,22 +64,22 @@ class ChangeLog:
         return self._start + len(self._rows)
 
     def append(self, row: int, value: int) -> None:
-        """Note one change."""
+        """Append a change."""
         value = int(value)
         self._rows.append(row)
         self._values.append(value)
         self._latest[value] = self._start + len(self._rows)
         if self._ends:
             self._ends = {}
-        if self._asked:
-            self._asked = {}
+        if self._recorded:
+            self._recorded = {}
         if len(self._rows) > _KEEP:
             half = _KEEP // 2
             del self._rows[:half], self._values[:half]
             self._start += half
 
     def end_of(self, mask: int) -> int:
-        """The position after the newest change of anything that `mask` names, 0 if there never was one."""
+        """Return the position after the newest change that matches `mask`, or 0."""
         end = self._ends.get(mask)
         if end is None:
             ends = [end for value, end in self._latest.items() if value & mask]
@@ -87,7 +87,7 @@ class ChangeLog:
         return end
 
     def kinds(self, position: int) -> int:
-        """All that has changed since `position`, or more than that where it is below 0, as one mask."""
+        """Return a mask of all changes since `position`. For a negative position it may be a superset."""
         kinds = 0
         for value, end in self._latest.items():
             if end > position:
@@ -95,14 +95,14 @@ class ChangeLog:
         return kinds
 
     def entries(self, position: int) -> tuple[list[int], list[int]] | None:
-        """Rows and values since `position`; None if these are no longer kept."""
+        """Return the rows and values since `position`, or None if they were dropped."""
         first = position - self._start
         if first < 0:
             return None
         return self._rows[first:], self._values[first:]
 
     def only_row(self, position: int, mask: int) -> int | None:
-        """The one row that changed since `position` in what `mask` names; None also where finding out takes longer."""
+        """Return the only row with changes in `mask` since `position`, or None if there is no quick, unique result."""
         first, end = position - self._start, len(self._rows)
         if first < 0 or end - first > _FEW:
             return None
@@ -116,17 +116,17 @@ class ChangeLog:
         return found
 
     def rows(self, position: int, mask: int) -> npt.NDArray[np.intp] | None:
-        """The distinct rows changed since `position` in what `mask` names; None if that is no longer known."""
+        """Return the distinct rows with changes in `mask` since `position`, or None if entries were dropped."""
         first = position - self._start
         if first < 0:
             return None
         if first == len(self._rows):
             return _NO_ROWS
         mask = int(mask)  # plain ints are compared many times as quickly as flags
-        answer = self._asked.get((position, mask))
-        if answer is None:
-            answer = self._asked[position, mask] = distinct(self._rows, self._values, first, mask)
-        return answer
+        result = self._recorded.get((position, mask))
+        if result is None:
+            result = self._recorded[position, mask] = distinct(self._rows, self._values, first, mask)
+        return result
 
 
 _NO_ROWS: Final = np.empty(0, np.intp)

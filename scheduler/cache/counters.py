@@ -1,8 +1,7 @@
-"""Counts of pods that affinity and spread read: kept up to date with every pod that comes and goes.
+"""Incremental pod counts for affinity and topology spread.
 
-kube-scheduler walks all pods for these in each cycle. Here a `PodCounter` holds how many pods of one kind each node
-has, with a log of changes, and a `DomainTally` sums them over the values of a label key, reading only what changed
-since it was last asked.
+kube-scheduler scans all pods in each cycle. Here a `PodCounter` counts matching pods per node and logs its changes. A
+`DomainTally` sums it by label value, reading only the new log entries.
 """
 
 from __future__ import annotations
@@ -14,7 +13,7 @@ import numpy as np
 import numpy.typing as npt
 
 from scheduler.cache.changes import ChangeLog
-from scheduler.cache.rolls import Found, Roll
+from scheduler.cache.selector_index import Found, SelectorIndex
 from scheduler.cache.terms import NO_TERMS
 
 if TYPE_CHECKING:
@@ -43,7 +42,7 @@ class PodCounter:
         self.total = 0
 
     def add(self, row: int, difference: int) -> None:
-        """Count pods that came to a row, or left it."""
+        """Adjust the count of a row."""
         if row >= len(self._counts):
             self._grow(row + 1)
         self._counts[row] += difference
@@ -51,7 +50,7 @@ class PodCounter:
         self.log.append(row, difference)
 
     def begin(self, pods: Mapping[int, int], size: int) -> None:
-        """Count the pods that there are, by row, before anybody has asked; `size` rows are in use."""
+        """Set the initial counts by row, before the first read. `size` rows are in use."""
         self._counts = np.zeros(size, np.int64)
         self._counts[np.fromiter(pods.keys(), np.intp, len(pods))] = np.fromiter(pods.values(), np.int64, len(pods))
         self.total = sum(pods.values())
@@ -69,10 +68,10 @@ class PodCounter:
 
 
 class DomainTally:
-    """The sum of a counter over the nodes of each value of a label key, of those nodes that a mask lets count.
+    """Sums a counter by the values of a label key, over the nodes in an optional mask.
 
-    A tally belongs to whoever asks it with one and the same mask (or none); with `mask_version` it is told of changes
-    to the mask. Index 0 of the sums stands for nodes without the label and is always 0.
+    Always pass a tally the same mask, with a new `mask_version` when it changes. Index 0 stands for nodes without the
+    label and is always 0.
     """
 
     __slots__ = ("_column_version", "_mask_version", "_position", "_sums", "column", "counter")
@@ -115,9 +114,9 @@ class DomainTally:
 
 
 class MatchCounter(PodCounter):
-    """Counts the pods whose namespace and labels a rule matches; terminating ones only if `terminating` says so.
+    """Counts pods whose namespace and labels match a rule. Terminating pods count only if `terminating` is set.
 
-    All that it matches have the `label`, unless that is None.
+    `label`, if given, is a label that every matching pod has.
     """
 
     __slots__ = ("label", "matches", "terminating")
@@ -130,7 +129,7 @@ class MatchCounter(PodCounter):
 
 
 class HeldTerm:
-    """A term that pods of the cluster carry, with its weight if it is a preferred one, and how many carry it where."""
+    """An affinity term of existing pods, with its weight if preferred, and a count of those pods per node."""
 
     __slots__ = ("counter", "term", "weight")
 
@@ -141,7 +140,7 @@ class HeldTerm:
 
 
 _FEW: Final = 64
-"""Terms that nobody carries any more, and counters that nobody holds, are dropped once there are more than this."""
+"""The size above which unused terms and counters are pruned."""
 
 REQUIRED: Final = "required"
 REQUIRED_ANTI: Final = "requiredAnti"
@@ -149,28 +148,26 @@ PREFERRED: Final = "preferred"
 
 
 class Counters:
-    """All counters in use, and which of them a pod counts in.
+    """Maintains all counters.
 
-    Match counters are made on demand and live as long as somebody holds on to them. Held terms are those of the pods
-    that are there.
+    Match counters are created on demand and live while referenced. Held terms come from the assigned pods.
     """
 
     def __init__(self, table: NodeTable) -> None:
         self._table = table
-        self._there: dict[LabelClass, tuple[dict[int, int], dict[int, int]]] = {}
-        """How many pods of each class a row has: those that stay, and those that are terminating. Whoever makes a
-        counter would otherwise go through all pods."""
+        self._class_counts: dict[LabelClass, tuple[dict[int, int], dict[int, int]]] = {}
+        """Non-terminating and terminating pod counts by class and row, so that a new counter needs no pod scan."""
         self._by_key: dict[str, dict[str, dict[LabelClass, None]]] = {}
-        """The classes that are there by the values of a label, of keys that somebody wanted a value of."""
+        """The current classes by label key and value, for the keys that were queried."""
         self._match: weakref.WeakValueDictionary[Hashable, MatchCounter] = weakref.WeakValueDictionary()
-        self._made: Roll[weakref.ref[MatchCounter], LabelClass] = Roll(_counts, _label)
+        self._made: SelectorIndex[weakref.ref[MatchCounter], LabelClass] = SelectorIndex(_counts, _label)
         self.held: dict[str, dict[tuple[PodTerm, int], HeldTerm]] = {
             REQUIRED: {},
             REQUIRED_ANTI: {},
             PREFERRED: {},
         }
-        self._terms: dict[str, Roll[HeldTerm, LabelClass]] = {
-            kind: Roll(self._concerns, _label_of_term) for kind in self.held
+        self._terms: dict[str, SelectorIndex[HeldTerm, LabelClass]] = {
+            kind: SelectorIndex(self._concerns, _label_of_term) for kind in self.held
         }
         self._prune_at = _FEW
         self.namespace_labels: Mapping[str, Mapping[str, str]] = {}
@@ -184,21 +181,21 @@ class Counters:
         terminating: bool,
         label: Label | None = None,
     ) -> MatchCounter:
-        """The counter of pods that `matches` picks; these all have the `label`, if there is one.
+        """Return the counter for the rule `matches`. All matching pods must have `label`, if it is given.
 
-        `key` names the rule: equal keys must mean equal rules.
+        Equal keys must mean equal rules.
         """
         full_key = (key, terminating)
         counter = self._match.get(full_key)
         if counter is None:
             counter = MatchCounter(matches, label, terminating=terminating)
-            there: dict[int, int] = {}
-            for label_class in self._there if label is None else self._having(*label):
+            existing: dict[int, int] = {}
+            for label_class in self._class_counts if label is None else self._having(*label):
                 if matches(label_class):
-                    staying, ending = self._there[label_class]
+                    staying, ending = self._class_counts[label_class]
                     for row, pods in (*staying.items(), *(ending.items() if terminating else ())):
-                        there[row] = there.get(row, 0) + pods
-            counter.begin(there, self._table.size)
+                        existing[row] = existing.get(row, 0) + pods
+            counter.begin(existing, self._table.size)
             self._match[full_key] = counter
             if len(self._made.items) >= max(_FEW, 2 * len(self._match)):
                 self._made.renew([made for made in self._made.items if made() is not None])
@@ -206,24 +203,24 @@ class Counters:
         return counter
 
     def tally(self, counter: PodCounter, topology_key: str) -> DomainTally:
-        """The counter summed over all nodes of each value of a label key; shared by all who ask."""
+        """Return the shared, unmasked tally of a counter for a topology key."""
         tally = counter.tallies.get(topology_key)
         if tally is None:
             tally = counter.tallies[topology_key] = DomainTally(counter, self._table.labels(topology_key))
         return tally
 
     def count(self, pod: PodInfo, row: int, sign: int) -> None:
-        """A pod came to (sign 1) or left (-1) a row."""
+        """Add (sign 1) or remove (-1) a pod on a row."""
         label_class = pod.shape.label_class
         self._note(label_class, row, sign, terminating=pod.terminating)
         counters = label_class.counters.of(self._made, label_class)
         if counters:
             self._add(counters, row, sign, terminating=pod.terminating)
-        if pod.shape.terms is not NO_TERMS:  # as of most pods
+        if pod.shape.terms is not NO_TERMS:  # most pods have none
             self._count_terms(pod.shape.terms, row, sign)
 
     def recount(self, old: PodInfo, new: PodInfo, row: int) -> None:
-        """A pod on a row has other labels, or other terms; whether it is terminating has not changed."""
+        """Update a pod whose labels or terms changed. Its `terminating` flag must be unchanged."""
         before, after = old.shape.label_class, new.shape.label_class
         if before is not after:
             self._note(before, row, -1, terminating=old.terminating)
@@ -251,23 +248,23 @@ class Counters:
             self._hold(PREFERRED, term, weight).counter.add(row, sign)
 
     def _note(self, label_class: LabelClass, row: int, sign: int, *, terminating: bool) -> None:
-        there = self._there.get(label_class)
-        if there is None:
-            there = self._there[label_class] = ({}, {})
+        existing = self._class_counts.get(label_class)
+        if existing is None:
+            existing = self._class_counts[label_class] = ({}, {})
             for key, by_value in self._by_key.items():
                 _enter(by_value, label_class, key)
-        rows = there[terminating]
+        rows = existing[terminating]
         pods = rows.get(row, 0) + sign
         if pods:
             rows[row] = pods
             return
         del rows[row]
-        if not there[0] and not there[1]:
+        if not existing[0] and not existing[1]:
             self._leave(label_class)
 
     def _leave(self, label_class: LabelClass) -> None:
-        """No pod of the class is left."""
-        del self._there[label_class]
+        """Remove a class that has no pods left."""
+        del self._class_counts[label_class]
         for key, by_value in self._by_key.items():
             value = label_class.labels.get(key)
             if value is not None:
@@ -276,11 +273,13 @@ class Counters:
                     del by_value[value]
 
     def _having(self, key: str, value: str) -> Iterable[LabelClass]:
-        """The classes with that label which are there."""
+        """Return the current classes with this label."""
         by_value = self._by_key.get(key)
         if by_value is None:
+            if len(self._by_key) >= _FEW:
+                self._by_key = {name: values for name, values in self._by_key.items() if values}
             by_value = self._by_key[key] = {}
-            for label_class in self._there:
+            for label_class in self._class_counts:
                 _enter(by_value, label_class, key)
         return by_value.get(value, ())
 
@@ -298,7 +297,7 @@ class Counters:
         return held
 
     def held_matching(self, kind: str, label_class: LabelClass) -> list[HeldTerm]:
-        """The terms of one kind, carried by pods that are there, that match pods of a label class."""
+        """Return the existing pods' terms of one kind that match a label class."""
         found = label_class.held.get(kind)
         if found is None:
             found = label_class.held[kind] = Found()

@@ -1,4 +1,4 @@
-"""Which images lie on which nodes (pkg/scheduler/backend/cache/cache.go, addNodeImageStates)."""
+"""Tracks the images on each node (pkg/scheduler/backend/cache/cache.go, addNodeImageStates)."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ if TYPE_CHECKING:
 
 
 class ImageState:
-    """One image name: its size in bytes, as the node that was seen first with it has it, and the rows that have it.
+    """An image's rows, and its size in bytes as first reported by a node.
 
-    `version` is that of the table at the last change of the rows.
+    `version` is the table's version when the rows last changed.
     """
 
     __slots__ = ("_indices", "rows", "size", "version")
@@ -38,7 +38,7 @@ class ImageState:
 
 
 class ImageTable:
-    """All image names of the cluster. `version` moves on with every change."""
+    """All images of the cluster by name. `version` increases with every change."""
 
     __slots__ = ("states", "version")
 
@@ -47,7 +47,7 @@ class ImageTable:
         self.version = 0
 
     def add(self, row: int, node: Node) -> None:
-        """Note the images of a node."""
+        """Add a node's images."""
         if node.status.images:
             self.version += 1
         for image in node.status.images:
@@ -59,7 +59,7 @@ class ImageTable:
                 state.touch(self.version)
 
     def remove(self, row: int, node: Node) -> None:
-        """Take the images of a node back; an image on no node is forgotten, its size included."""
+        """Remove a node's images. An image on no node is dropped, including its size."""
         if node.status.images:
             self.version += 1
         for image in node.status.images:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Hashable
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 import msgspec
@@ -11,87 +12,56 @@ import numpy.typing as npt
 from scheduler.api.quantity import milli_value, value
 from scheduler.cache.changes import Change, ChangeLog
 from scheduler.cache.images import ImageTable
-from scheduler.cache.labels import LabelColumn
+from scheduler.cache.interning import InternTable
+from scheduler.cache.labels import LabelColumn, LabelColumns
 from scheduler.cache.order import NodeOrder
 from scheduler.cache.ports import PortTable
+from scheduler.cache.resources import CPU, EPHEMERAL_STORAGE, MEMORY, Columns, Int64s, ResourceColumns
 from scheduler.cache.versions import Versioned
 
 if TYPE_CHECKING:
-    from collections.abc import Hashable, Iterator
+    from collections.abc import Iterator
 
     from scheduler.api.objects import Node, Taint
 
-Rows = slice | npt.NDArray[np.intp]
-Int64s = npt.NDArray[np.int64]
-Columns = tuple[Int64s, Int64s, Int64s, Int64s, Int64s]
+__all__ = ["CPU", "EPHEMERAL_STORAGE", "MEMORY", "Columns", "DistinctColumn", "Int64s", "NodeTable", "NodeView", "Rows"]
 
-CPU: Final = 0
-MEMORY: Final = 1
-EPHEMERAL_STORAGE: Final = 2
+Rows = slice | npt.NDArray[np.intp]
+
 _FIRST_CAPACITY: Final = 16
 
 
-class DistinctColumn:
-    """Any hashable value a node, interned: decide once per distinct value, gather per node.
+class DistinctColumn(InternTable[Hashable]):
+    """Any hashable value per node, interned: decide once per distinct value, gather per node."""
 
-    `ids` is intp over rows, the type that arrays are indexed with; `values[id]` is the value. Id 0 is the value of rows
-    without a node.
-    """
-
-    __slots__ = ("ids", "index", "values")
-
-    def __init__(self, capacity: int, empty: Hashable) -> None:
-        self.ids: npt.NDArray[np.intp] = np.zeros(capacity, np.intp)
-        self.values: list[Hashable] = [empty]
-        self.index: dict[Hashable, int] = {empty: 0}
+    __slots__ = ()
 
     def set(self, row: int, item: Hashable) -> None:
         """Store a row's value."""
-        identifier = self.index.get(item)
-        if identifier is None:
-            identifier = self.index[item] = len(self.values)
-            self.values.append(item)
-        self.ids[row] = identifier
-
-    def resize(self, capacity: int) -> None:
-        """Make room for more rows."""
-        self.ids = np.concatenate([self.ids, np.zeros(capacity - len(self.ids), np.intp)])
+        self.ids[row] = self._intern(item)
 
 
-class NodeTable:
+class NodeTable(ResourceColumns):
     """Columns over node rows.
 
     A node keeps its row while it lives; the rows of removed nodes are masked in `live` and used again. Only the first
     `size` rows have ever been used; arrays may be longer.
 
-    - `allocatable`, `requested`: int64[R, capacity], R resources in the order of `resources`: milli-CPU, bytes, counts.
-    - `nonzero`: int64[2, capacity], CPU and memory requests with the scoring defaults for what is not requested.
-    - `allowed_pods`, `pod_count`: int64[capacity].
     - `names`: object[capacity], None in a row without a node.
     - `taints`: distinct tuples of `api.Taint`; `features`: distinct frozensets of declared features.
     """
 
     def __init__(self) -> None:
         capacity = _FIRST_CAPACITY
-        self.capacity = capacity
+        super().__init__(capacity)
         self.size = 0
         self.count = 0
         self.rows: dict[str, int] = {}
         self.objects: list[Node | None] = []
         self.names = Versioned()
         self.names.vector = np.full(capacity, None, np.object_)
-        self.resources: dict[str, int] = {
-            "cpu": CPU,
-            "memory": MEMORY,
-            "ephemeral-storage": EPHEMERAL_STORAGE,
-        }
         self.live: npt.NDArray[np.bool_] = np.zeros(capacity, np.bool_)
         self.unschedulable: npt.NDArray[np.bool_] = np.zeros(capacity, np.bool_)
-        self.allocatable: Int64s = np.zeros((3, capacity), np.int64)
-        self.requested: Int64s = np.zeros((3, capacity), np.int64)
-        self.nonzero: Int64s = np.zeros((2, capacity), np.int64)
-        self.allowed_pods: Int64s = np.zeros(capacity, np.int64)
-        self.pod_count: Int64s = np.zeros(capacity, np.int64)
         self.taints = DistinctColumn(capacity, ())
         self.features = DistinctColumn(capacity, frozenset())
         self.ports = PortTable()
@@ -99,12 +69,11 @@ class NodeTable:
         self.order = NodeOrder()
         self.log = ChangeLog()
         self.version = 0
-        """Moves on when a node comes or goes."""
-        self._labels: dict[str, LabelColumn] = {}
+        """Increases when a node is added or removed."""
+        self._labels = LabelColumns(self.objects, capacity)
         self._free: list[int] = []
         self._changed: dict[tuple[int, int], NodeView] = {}
         self._changed_at = -1
-        self._columns: Columns | None = None
 
     def __len__(self) -> int:
         return self.count
@@ -128,24 +97,10 @@ class NodeTable:
         assert node is not None
         return node
 
-    @property
-    def columns(self) -> Columns:
-        """`allocatable`, `requested`, `nonzero`, `allowed_pods` and `pod_count`, as they are now."""
-        columns = self._columns
-        if columns is None:
-            columns = self._columns = (
-                self.allocatable,
-                self.requested,
-                self.nonzero,
-                self.allowed_pods,
-                self.pod_count,
-            )
-        return columns
-
     def changed(self, position: int, mask: int) -> NodeView | None:
-        """The rows changed since a position of the log in what `mask` names; None if that is no longer known.
+        """Return the rows with changes in `mask` since a log position, or None if entries were dropped.
 
-        It is the same view for all who ask the same until something changes, and keeps what they make of it.
+        Equal queries share one view, and its `kept` cache, until the next change.
         """
         end = self.log.end
         if end != self._changed_at:
@@ -159,29 +114,13 @@ class NodeTable:
             view.kept = {}
         return view
 
-    def resource(self, name: str) -> int:
-        """The index of a resource in `allocatable` and `requested`, made on first sight."""
-        index = self.resources.get(name)
-        if index is None:
-            index = self.resources[name] = len(self.resources)
-            row = np.zeros((1, self.capacity), np.int64)
-            self.allocatable = np.concatenate([self.allocatable, row])
-            self.requested = np.concatenate([self.requested, row])
-            self._columns = None
-        return index
-
     def labels(self, key: str) -> LabelColumn:
         """The column of a label key, made on first use."""
-        column = self._labels.get(key)
-        if column is None:
-            column = self._labels[key] = LabelColumn(key, self.capacity)
-            for row, node in enumerate(self.objects):
-                if node is not None:
-                    column.set(row, node.metadata.labels.get(key))
-        return column
+        return self._labels.get(key)
 
     def set(self, node: Node) -> tuple[int, Change]:
-        """Add or replace a node; its row, and what changed."""
+        """Add or replace a node, and return its row and changes. Raises QuantityError before changing anything."""
+        amounts = allocatable_amounts(node)
         name = node.metadata.name
         row = self.rows.get(name)
         if row is None:
@@ -197,20 +136,22 @@ class NodeTable:
             old = self.objects[row]
             changed = _difference(old, node) if old is not None else Change.ALL
         self.order.set(old, node, row)
-        self._put(row, old, node, changed)
+        self._put(row, old, node, changed, amounts)
         return row, changed
 
-    def stand_in(self, node: Node) -> None:
-        """Let a node be as given for the length of a trial, and put it back in the same way.
+    def substitute(self, node: Node) -> None:
+        """Replace a node for a trial, or restore it.
 
-        Its place in `order` stays what it is, which a node that changes its zone and comes back would lose.
+        Unlike `set`, this preserves its position in `order` when its zone changes.
         """
         row = self.rows[node.metadata.name]
         old = self.node(row)
-        self._put(row, old, node, _difference(old, node))
+        self._put(row, old, node, _difference(old, node), allocatable_amounts(node))
 
-    def _put(self, row: int, old: Node | None, node: Node, changed: Change) -> None:
+    def _put(self, row: int, old: Node | None, node: Node, changed: Change, amounts: dict[str, int]) -> None:
         self.objects[row] = node
+        if changed & Change.ALLOCATABLE:
+            self._set_allocatable(row, () if old is None else old.status.allocatable, amounts)
         if changed:
             self._store(row, old, node, changed)
             self.log.append(row, changed)
@@ -225,15 +166,13 @@ class NodeTable:
         self._rename(row, None)
         self.live[row] = False
         self.unschedulable[row] = False
-        self.allocatable[:, row] = 0
         self.requested[:, row] = 0
         self.nonzero[:, row] = 0
-        self.allowed_pods[row] = 0
+        self._set_allocatable(row, old.status.allocatable, {})
         self.pod_count[row] = 0
         self.taints.set(row, ())
         self.features.set(row, frozenset())
-        for column in self._labels.values():
-            column.set(row, None)
+        self._labels.update(row, old.metadata.labels, {})
         self._free.append(row)
         self.count -= 1
         self.version += 1
@@ -241,32 +180,17 @@ class NodeTable:
         return row
 
     def _store(self, row: int, old: Node | None, node: Node, changed: Change) -> None:
-        if changed & Change.ALLOCATABLE:
-            self._store_allocatable(row, node)
         if changed & Change.TAINTS:
-            self.taints.set(row, _timeless(node.spec.taints))
+            self.taints.set(row, _without_times(node.spec.taints))
             self.unschedulable[row] = node.spec.unschedulable
         if changed & Change.LABELS:
-            for key, column in self._labels.items():
-                column.set(row, node.metadata.labels.get(key))
+            self._labels.update(row, {} if old is None else old.metadata.labels, node.metadata.labels)
         if changed & Change.FEATURES:
             self.features.set(row, frozenset(node.status.declared_features))
         if changed & Change.IMAGES:
             if old is not None:
                 self.images.remove(row, old)
             self.images.add(row, node)
-
-    def _store_allocatable(self, row: int, node: Node) -> None:
-        self.allocatable[:, row] = 0
-        self.allowed_pods[row] = 0
-        for resource, amount in node.status.allocatable.items():
-            if resource == "cpu":
-                self.allocatable[CPU, row] = milli_value(amount)
-            elif resource == "pods":
-                self.allowed_pods[row] = value(amount)
-            else:
-                index = self.resource(resource)  # may replace the array
-                self.allocatable[index, row] = value(amount)
 
     def _new_row(self) -> int:
         if self._free:
@@ -305,19 +229,23 @@ class NodeTable:
         self.names.vector = np.concatenate([names, np.full(more, None, np.object_)])
         self.taints.resize(capacity)
         self.features.resize(capacity)
-        for column in self._labels.values():
-            column.resize(capacity)
+        self._labels.resize(capacity)
         self.capacity = capacity
         self._columns = None
 
 
-def _timeless(taints: tuple[Taint, ...]) -> tuple[Taint, ...]:
+def allocatable_amounts(node: Node) -> dict[str, int]:
+    """Return a node's allocatable amounts in milli-CPU, bytes and counts. Raises QuantityError."""
+    return {name: milli_value(text) if name == "cpu" else value(text) for name, text in node.status.allocatable.items()}
+
+
+def _without_times(taints: tuple[Taint, ...]) -> tuple[Taint, ...]:
     """The taints without the times at which they were added, which would make every list of them distinct."""
     return tuple(msgspec.structs.replace(taint, time_added=None) if taint.time_added else taint for taint in taints)
 
 
 def _difference(old: Node, new: Node) -> Change:
-    """What of a node that scheduling looks at differs."""
+    """Return the differences between two versions of a node that affect scheduling."""
     changed = Change.NONE
     if old.metadata.labels != new.metadata.labels:
         changed |= Change.LABELS
@@ -337,19 +265,18 @@ def _difference(old: Node, new: Node) -> Change:
 
 
 class NodeView:
-    """All rows of a table, or some of them, as plugins see them: every array has one entry a row of the view.
+    """A plugin's view of some or all rows of the node table. Every array has one entry per row of the view.
 
-    `rows` indexes the columns of `table`: a slice for all rows (no copy is made), an array for a choice of them.
-    Rows without a node may be among them; what a plugin answers there is not looked at.
+    `rows` indexes the columns of `table`: a slice for all rows, which avoids copies, or an array. It may include unused
+    rows, whose results are ignored.
 
-    In `kept` is what was made of the table for a view that is given up as soon as anything changes there; None where it
-    may live longer.
+    `kept` caches derived values on views that are discarded at the next change. On other views it is None.
     """
 
     __slots__ = ("kept", "rows", "size", "table")
 
     bare: ClassVar[bool] = False
-    """Whether the nodes are to be looked at as if no pods were on them."""
+    """Whether the nodes are treated as having no pods."""
 
     def __init__(self, table: NodeTable, rows: npt.NDArray[np.intp] | None = None) -> None:
         self.table = table
@@ -367,7 +294,7 @@ class NodeView:
 
     @property
     def chosen(self) -> int | npt.NDArray[np.intp]:
-        """The rows, or how many of the first ones where it is all of them."""
+        """The row indices, or the row count if the view has all rows."""
         return self.size if isinstance(self.rows, slice) else self.rows
 
     @property
@@ -377,26 +304,35 @@ class NodeView:
 
     @property
     def allowed_pods(self) -> Int64s:
-        """How many pods the node takes."""
+        """Each node's pod limit."""
         return self.table.allowed_pods[self.rows]
 
     @property
     def pod_count(self) -> Int64s:
-        """How many pods the node has."""
+        """Each node's number of pods."""
         return self.table.pod_count[self.rows]
 
-    def allocatable(self, resource: int) -> Int64s:
-        """Allocatable amount of a resource by its index (`table.resource(name)`)."""
-        column: Int64s = self.table.allocatable[resource][self.rows]
+    def allocatable(self, resource: int | str) -> Int64s:
+        """Return the allocatable amounts of a resource, given by name or index. Nodes without it have 0."""
+        index = self.table.lookup(resource) if isinstance(resource, str) else resource
+        column: Int64s = self.allowed_pods if resource == "pods" else self.table.allocatable[index][self.rows]
         return column
 
-    def requested(self, resource: int) -> Int64s:
-        """What the pods of the node request of a resource."""
+    def requested(self, resource: int | str) -> Int64s:
+        """Return the sum of the pods' requests for a resource, given by name or index."""
+        if isinstance(resource, str):
+            if resource == "pods":
+                return self.pod_count
+            resource = self.table.resource(resource)
         column: Int64s = self.table.requested[resource][self.rows]
         return column
 
-    def nonzero(self, resource: int) -> Int64s:
-        """What the pods request of CPU (0) or memory (1), with defaults for those that request nothing."""
+    def nonzero(self, resource: int | str) -> Int64s:
+        """Return the CPU or memory requests, with the scoring defaults for pods that request none."""
+        if isinstance(resource, str):
+            if resource not in ("cpu", "memory"):
+                raise ValueError(f'nonzero() takes "cpu" or "memory", not "{resource}"')
+            resource = self.table.lookup(resource)
         column: Int64s = self.table.nonzero[resource][self.rows]
         return column
 

@@ -1,4 +1,4 @@
-"""Pods that have a node in prospect but are not assigned to it yet (backend/queue/nominator.go)."""
+"""Tracks pods that are nominated to a node but not yet assigned (backend/queue/nominator.go)."""
 
 from __future__ import annotations
 
@@ -20,23 +20,23 @@ Rows = npt.NDArray[np.intp]
 
 _FIRST_CAPACITY = 16
 _UNKNOWN = -2
-_NOT_THERE = -1
+_MISSING = -1
 
 
-class Rivals(NamedTuple):
-    """Nominated pods in columns: the row of each one's node, and which of `usages` (by index) it takes there."""
+class NominatedPods(NamedTuple):
+    """Nominated pods as columns: each pod's node row, and its index into `usages`."""
 
     rows: Rows
     taken: Rows
     usages: Sequence[Usage]
 
-    def on(self, wanted: npt.NDArray[np.bool_]) -> Rivals:
-        """Those on the rows that a mask over all rows picks."""
+    def on(self, wanted: npt.NDArray[np.bool_]) -> NominatedPods:
+        """Return the pods on the rows in a mask."""
         chosen = wanted[self.rows]
-        return Rivals(self.rows[chosen], self.taken[chosen], self.usages)
+        return NominatedPods(self.rows[chosen], self.taken[chosen], self.usages)
 
     def loads(self, table: NodeTable) -> npt.NDArray[np.int64]:
-        """int64[resources + 3, rows]: what they take on each node together, in the order of `amounts`."""
+        """Return their total usage per node, as int64[resources + 3, rows] in the layout of `amounts`."""
         each = amounts(table, self.usages)
         loads = np.zeros((len(each), table.size), np.int64)
         if len(self.rows):
@@ -46,7 +46,7 @@ class Rivals(NamedTuple):
 
 
 class Nominations:
-    """Which pods are nominated to which nodes. `version` moves on with every change."""
+    """The nominated pods by node. `version` increases with every change."""
 
     __slots__ = ("_by_node", "_by_uid", "_columns", "version")
 
@@ -60,7 +60,7 @@ class Nominations:
         return len(self._by_uid)
 
     def add(self, pod: PodInfo, node_name: str) -> None:
-        """Nominate a pod to a node, instead of any that it was nominated to before; "" only takes that back."""
+        """Set a pod's nominated node. An empty name clears it."""
         self.remove(pod.uid)
         if node_name:
             self._by_node.setdefault(node_name, {})[pod.uid] = pod
@@ -69,7 +69,7 @@ class Nominations:
             self.version += 1
 
     def remove(self, uid: str) -> None:
-        """Take a pod's nomination back, if it has one."""
+        """Clear a pod's nomination, if any."""
         node_name = self._by_uid.pop(uid, None)
         if node_name is None:
             return
@@ -92,10 +92,10 @@ class Nominations:
         """The names of all nodes with a nominated pod."""
         return list(self._by_node)
 
-    def rivals(self, pod: PodInfo, table: NodeTable, assigned: PodTable) -> Rivals:
-        """The other pods nominated to any node that is there whose priority is not below the pod's.
+    def competing(self, pod: PodInfo, table: NodeTable, assigned: PodTable) -> NominatedPods:
+        """Return the other pods of equal or higher priority that are nominated to existing nodes.
 
-        Those that are assigned already count on their nodes, and are no rivals any more.
+        Assigned pods are excluded, since they already count on their nodes.
         """
         columns = self._columns
         rows = columns.rows(table)
@@ -105,13 +105,13 @@ class Nominations:
             if place is not None:
                 hit[place] = False
         places = np.flatnonzero(hit)
-        return Rivals(rows[places], columns.taken[places], columns.usages)
+        return NominatedPods(rows[places], columns.taken[places], columns.usages)
 
 
 class _Columns:
-    """The nominations in columns, in no particular order; a pod that goes leaves its place to the last one.
+    """The nominations as unordered columns. Removal moves the last entry into the gap.
 
-    `places` says by uid where a pod is; `usages` are the distinct ones, of which `taken` holds indices.
+    `places` maps UIDs to positions. `taken` holds indices into the distinct `usages`.
     """
 
     __slots__ = (
@@ -146,13 +146,13 @@ class _Columns:
         return self._taken[: len(self._uids)]
 
     def rows(self, table: NodeTable) -> Rows:
-        """The row of each pod's node, negative where the node is not there."""
+        """Return the row of each pod's node, negative if the node does not exist."""
         rows = self._rows[: len(self._uids)]
         if table.version != self._table_version:
             rows[:] = _UNKNOWN
             self._table_version = table.version
         for place in np.flatnonzero(rows == _UNKNOWN).tolist():
-            rows[place] = table.rows.get(self._nodes[place], _NOT_THERE)
+            rows[place] = table.rows.get(self._nodes[place], _MISSING)
         return rows
 
     def add(self, pod: PodInfo, node_name: str) -> None:
@@ -179,5 +179,9 @@ class _Columns:
             self.places[last_uid] = place
             for column in (self._priorities, self._rows, self._taken):
                 column[place] = column[last]
-        if not last:  # nobody is left whose usage would have to be known
+        if not last:
             self._indices, self.usages = {}, []
+        elif len(self.usages) > 2 * last + _FIRST_CAPACITY:
+            used, self._taken[:last] = np.unique(self.taken, return_inverse=True)
+            self.usages = [self.usages[index] for index in used.tolist()]
+            self._indices = {id(usage): index for index, usage in enumerate(self.usages)}

@@ -1,7 +1,4 @@
-"""The order in which kube-scheduler looks at nodes: zone by zone in turn (backend/cache/node_tree.go).
-
-It matters to which nodes are sampled when not all of them are scored.
-"""
+"""kube-scheduler's zone-interleaved node order, which determines sampling (backend/cache/node_tree.go)."""
 
 from __future__ import annotations
 
@@ -30,11 +27,10 @@ def zone_key(node: Node) -> tuple[str, str]:
 
 
 class NodeOrder:
-    """Zones in the order in which they appeared, nodes in each in the order of theirs; listed in turn.
+    """Lists nodes round-robin across zones. Zones, and the nodes in each, are in order of arrival.
 
-    The list is made anew when it is looked at and other nodes are there than when it was made. So a node that changed
-    its zone, or went and came back between two looks, keeps its place until then (backend/cache/cache.go,
-    UpdateSnapshot).
+    The list is rebuilt on read, and only if the set of nodes changed. Until then, a node that changed zone or was
+    removed and added again keeps its position (backend/cache/cache.go, UpdateSnapshot).
     """
 
     __slots__ = ("_changed", "_names", "_rows", "_zones")
@@ -56,7 +52,7 @@ class NodeOrder:
         self._changed = True
 
     def remove(self, node: Node) -> None:
-        """Take a node out."""
+        """Remove a node."""
         zone = zone_key(node)
         nodes = self._zones[zone]
         del nodes[node.metadata.name]
@@ -65,7 +61,7 @@ class NodeOrder:
         self._changed = True
 
     def rows(self) -> npt.NDArray[np.intp]:
-        """All rows with a node, in order. To be looked at once a cycle, as kube-scheduler does."""
+        """Return the used rows in order. Call it once per cycle, as kube-scheduler does."""
         if self._changed:
             rows = {name: row for nodes in self._zones.values() for name, row in nodes.items()}
             if len(rows) != len(self._names) or not all(name in rows for name in self._names):
@@ -75,11 +71,11 @@ class NodeOrder:
         return self._rows
 
     def names(self) -> list[str]:
-        """The list as it was at the last look; not to be changed."""
+        """Return the node names as of the last read. Do not modify the list."""
         return self._names
 
     def restore(self, names: list[str]) -> None:
-        """Let the list be one that was made before, for the nodes that are there now."""
+        """Restore an earlier result of `names` for the current nodes."""
         if names is not self._names:
             self._names = names
             self._changed = True

@@ -23,14 +23,15 @@ if TYPE_CHECKING:
     from collections.abc import Set as AbstractSet
 
     from scheduler.api.objects import Pod, PodCondition
+    from scheduler.api.pod import PodExtendedResourceClaimStatus, PodResourceClaimStatus
     from scheduler.cache.shapes import PodShape, ShapeTable, Usage
 
 NO_ROW: Final = -1
-"""The row of a pod whose node isn't there."""
+"""The row of a pod whose node does not exist."""
 
 
 class PodInfo(msgspec.Struct, gc=False, eq=False, kw_only=True):
-    """What is kept of a pod; compared by identity. Everything else of it is in its `shape`.
+    """The scheduler's record of a pod, compared by identity. The other fields are in `shape`.
 
     Times are seconds since the epoch. `row` is the node's row while the pod is counted there.
     """
@@ -58,7 +59,17 @@ class PodInfo(msgspec.Struct, gc=False, eq=False, kw_only=True):
     condition_types: tuple[str, ...] = ()
     """The types of all its conditions, in their order."""
     gates: tuple[str, ...] = ()
+    claim_statuses: tuple[PodResourceClaimStatus, ...] = ()
+    """The ResourceClaims generated from templates. Unlike the spec, they differ between the pods of a shape."""
+    extended_claim_status: PodExtendedResourceClaimStatus | None = None
     row: int = NO_ROW
+
+    @property
+    def claim_names(self) -> dict[str, str | None]:
+        """The ResourceClaim for each entry of `spec.resourceClaims`: None if not needed, absent until generated."""
+        direct = [claim for claim in self.shape.pod.spec.resource_claims if claim.resource_claim_name]
+        generated = {status.name: status.resource_claim_name for status in self.claim_statuses}
+        return generated | {claim.name: claim.resource_claim_name for claim in direct}
 
     @property
     def key(self) -> str:
@@ -67,7 +78,7 @@ class PodInfo(msgspec.Struct, gc=False, eq=False, kw_only=True):
 
     @property
     def reference(self) -> ObjectReference:
-        """How events refer to it."""
+        """The reference to the pod in events."""
         return ObjectReference(
             api_version="v1",
             kind="Pod",
@@ -78,19 +89,19 @@ class PodInfo(msgspec.Struct, gc=False, eq=False, kw_only=True):
         )
 
     def on(self, node_name: str) -> PodInfo:
-        """A record of the same pod as it will be once it is bound to a node."""
+        """Return a copy that is assigned to a node."""
         placed: PodInfo = msgspec.structs.replace(self, node_name=node_name, row=NO_ROW)
         return placed
 
 
 @lru_cache(maxsize=1024)
 def _shared(types: tuple[str, ...]) -> tuple[str, ...]:
-    """The same tuple for all pods that have the same conditions."""
+    """Intern a tuple of condition types."""
     return types
 
 
 def pod_info(pod: Pod, shapes: ShapeTable) -> PodInfo:
-    """The record of a pod."""
+    """Build the record of a pod."""
     meta, spec, status = pod.metadata, pod.spec, pod.status
     shape = shapes.shape(pod)
     target = scheduled = None
@@ -119,15 +130,17 @@ def pod_info(pod: Pod, shapes: ShapeTable) -> PodInfo:
         preempted=target is not None and target.status == "True" and target.reason == "PreemptionByScheduler",
         condition_types=types,
         gates=tuple([gate.name for gate in spec.scheduling_gates]) if spec.scheduling_gates else (),
+        claim_statuses=status.resource_claim_statuses,
+        extended_claim_status=status.extended_resource_claim_status,
     )
 
 
 class PodTable:
-    """Assigned pods by uid and by the name of their node, which need not exist.
+    """Assigned pods by UID and by node name. The node need not exist.
 
-    The pods of a node are in kube-scheduler's order, which settles between victims of preemption that matter as much:
-    a new one comes last, and the last one takes the place of one that goes (pkg/scheduler/framework/types.go,
-    removeFromSlice). A pod that changes goes and comes.
+    A node's pods are in kube-scheduler's order, which breaks ties between preemption victims: additions append, and
+    removal moves the last pod into the gap (pkg/scheduler/framework/types.go, removeFromSlice). An update is a removal
+    and an addition.
     """
 
     __slots__ = ("_by_node", "_by_uid", "_followers", "_places")
@@ -149,7 +162,7 @@ class PodTable:
         return self._by_uid.get(uid)
 
     def among(self, uids: AbstractSet[str]) -> AbstractSet[str]:
-        """Those of these pods that are assigned."""
+        """Return the subset of these UIDs that is assigned."""
         return uids & self._by_uid.keys()
 
     def on_node(self, name: str) -> list[PodInfo]:
@@ -180,13 +193,20 @@ class PodTable:
             self._touch(pod.node_name)
 
     def follow(self) -> set[str]:
-        """The names of the nodes whose pods, or their order, change from now on; for the caller to empty.
+        """Return a set that collects the names of nodes whose pods or pod order change.
 
-        It grows for as long as the caller holds it.
+        It is updated while the caller holds it, and the caller clears it.
         """
         touched: set[str] = set()
         self._followers.append(weakref.ref(touched, self._followers.remove))
         return touched
+
+    def forget_node(self, name: str) -> None:
+        """Remove the name of a departed node from the sets that `follow` returned."""
+        for follower in self._followers:
+            touched = follower()
+            if touched is not None:
+                touched.discard(name)
 
     def _touch(self, name: str) -> None:
         for follower in self._followers:
@@ -195,7 +215,7 @@ class PodTable:
                 touched.add(name)
 
     def arrange(self, name: str, pods: Sequence[PodInfo]) -> None:
-        """Put the pods of a node in an order that they were in before."""
+        """Restore an earlier order of a node's pods."""
         if pods:
             self._by_node[name] = list(pods)
             self._places.update((pod.uid, place) for place, pod in enumerate(pods))

@@ -11,7 +11,7 @@ ANY_ADDRESS: Final = "0.0.0.0"
 
 
 class HostPort(NamedTuple):
-    """A port of the host that a pod takes; addresses are compared as text."""
+    """A host port that a pod uses. Addresses are compared as text."""
 
     protocol: str
     port: int
@@ -19,10 +19,7 @@ class HostPort(NamedTuple):
 
 
 class PortTable:
-    """For each host port that any pod takes: how many pods of each node take it.
-
-    Kept by (protocol, port), then address: int32 counts over rows.
-    """
+    """Counts the pods that use each host port: int32 by (protocol, port), address and row."""
 
     __slots__ = ("_used",)
 
@@ -30,7 +27,7 @@ class PortTable:
         self._used: dict[tuple[str, int], dict[str, npt.NDArray[np.int32]]] = {}
 
     def add(self, row: int, ports: tuple[HostPort, ...], sign: int) -> None:
-        """Count the ports of a pod that came to (sign 1) or left (-1) the node in a row."""
+        """Add (sign 1) or remove (-1) a pod's ports on a row."""
         for protocol, port, address in ports:
             by_address = self._used.setdefault((protocol, port), {})
             counts = by_address.get(address)

@@ -1,8 +1,7 @@
-"""Pods of one template differ in name only: a shape is everything in a pod that scheduling looks at, interned.
+"""Interns pods as shapes. A shape holds all pod fields that in-tree plugins read, so pods of a template share one.
 
-Those of a DaemonSet differ in the node that each is pinned to besides: their shapes have all else in common. And labels
-make many shapes of few bodies: an index is among the labels of each pod of a StatefulSet or an indexed Job, and the API
-server gives each pod the topology labels of its node as it is bound.
+DaemonSet pods also differ in the node that they are pinned to (`PinnedShape`). Shapes that differ only in labels share
+a body: StatefulSet and indexed Job pods have an index label, and the API server adds topology labels on binding.
 """
 
 from __future__ import annotations
@@ -20,26 +19,28 @@ from scheduler.api.pinning import pin_of, pinned_to, without_pin
 from scheduler.api.requests import existing_requests
 from scheduler.api.resource_names import CPU
 from scheduler.cache.ports import ANY_ADDRESS, HostPort
-from scheduler.cache.rolls import Found
+from scheduler.cache.selector_index import Found
 from scheduler.cache.terms import PodTerms, compile_terms
-from scheduler.cache.volumes import VolumeNeeds, volume_needs
+from scheduler.cache.volume_needs import VolumeNeeds, volume_needs
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from scheduler.api.objects import Affinity, ContainerStatus, Pod
-    from scheduler.cache.counters import HeldTerm, MatchCounter
 
 _encode = msgspec.msgpack.Encoder().encode
 
+_MAX_USAGES: Final = 256
+"""In-place resize results that are cached per body."""
+
 _FEW: Final = 64
-"""As many names of nodes may be kept that no pod is pinned to any more."""
+"""The number of pinned shapes above which dead entries are pruned."""
 
 
 class Usage(msgspec.Struct, frozen=True, gc=False):
-    """What a pod takes from its node: milli-CPU, bytes and counts by resource name, and its host ports.
+    """A pod's requests (milli-CPU, bytes and counts by resource name) and host ports.
 
-    For `thousandths` see `api.requests.PodUsage`.
+    For `thousandths`, see `api.requests.PodUsage`.
     """
 
     requests: Mapping[str, int]
@@ -47,9 +48,11 @@ class Usage(msgspec.Struct, frozen=True, gc=False):
     nonzero_memory: int
     ports: tuple[HostPort, ...]
     thousandths: Mapping[str, int] = {}
+    unknown: bool = False
+    """Whether the pod could not be read. Its node then accepts no more pods."""
 
     def in_thousandths(self) -> dict[str, int]:
-        """The requests as `Quantity.MilliValue` has them, by which kube-scheduler finds them larger or smaller."""
+        """Return the requests as `Quantity.MilliValue`, which kube-scheduler uses to compare them."""
         return {name: self.thousandths.get(name, _milli(name, amount)) for name, amount in self.requests.items()}
 
 
@@ -68,14 +71,14 @@ class LabelClass:
     def __init__(self, namespace: str, labels: Mapping[str, str]) -> None:
         self.namespace = namespace
         self.labels = labels
-        self.counters: Found[weakref.ref[MatchCounter]] = Found()
-        self.held: dict[str, Found[HeldTerm]] = {}
+        self.counters: Found[Any] = Found()  # `Counters` owns the items of both caches
+        self.held: dict[str, Found[Any]] = {}
 
 
 class PodBody:
-    """All that a shape is but for its labels: `pod` is one without any, and `memo` is what all such shapes share.
+    """A shape without its labels. All shapes of a body share `memo`.
 
-    `usages` are what pods take of whose in-place resize their status tells, by what it tells.
+    `usages` caches the usage of pods that were resized in place, by resize status.
     """
 
     __slots__ = ("__weakref__", "error", "memo", "pod", "terms", "usage", "usages", "volumes")
@@ -92,15 +95,14 @@ class PodBody:
 
 
 class PodShape:
-    """What pods of one template have in common.
+    """The fields that equivalent pods share.
 
-    `pod` is one of them, without name, uid, node and status, which are no part of a shape; `memo` is where plugins keep
-    what they compile from a shape, under their names. Only where the status of a pod that waits tells of an in-place
-    resize, that part of it belongs to the shape: nodes are scored by it (but not filtered). Lists of affinity terms
-    that do not parse are left out of `terms`; `error` says why.
-
-    `common` is the same for what depends neither on labels nor on required node affinity: it is shared by all shapes of
-    a `body`.
+    - `pod`: one such pod without name, UID, node or status; only labels and `fingerprint` fields are reliable. A
+      pending pod's resize status is included, since it affects scoring (but not filtering).
+    - `terms`, `error`: the valid lists of affinity terms, and why any were omitted.
+    - `memo`: values that plugins derive from the shape, by plugin name.
+    - `shared_memo`: the `memo` of `shared`, which in-tree plugins use.
+    - `common`: the memo of the `body`, for values independent of labels and required node affinity.
     """
 
     __slots__ = (
@@ -114,6 +116,7 @@ class PodShape:
         "label_class",
         "memo",
         "pod",
+        "shared_memo",
         "terms",
         "usage",
         "volumes",
@@ -130,9 +133,14 @@ class PodShape:
 
     def _take(self, body: PodBody) -> None:
         self.body = body
-        self.common = body.memo
+        self.common, self.shared_memo = body.memo, self.memo
         self.terms, self.error = body.terms, body.error
         self.usage, self.volumes = body.usage, body.volumes
+
+    @property
+    def shared(self) -> PodShape:
+        """The shape that equivalent pods have in common. Differs from `self` only for a `SinglePodShape`."""
+        return self
 
     @property
     def namespace(self) -> str:
@@ -145,7 +153,7 @@ class PodShape:
         return self.label_class.labels
 
     def pinned_to(self, node_name: str) -> PinnedShape:
-        """The shape of such pods that are pinned to a node."""
+        """Return this shape pinned to a node."""
         pinned = self._pinned
         if pinned is None:
             pinned = self._pinned = {}
@@ -155,20 +163,42 @@ class PodShape:
             shape = PinnedShape(self, node_name)
             pinned[node_name] = weakref.ref(shape)
             if len(pinned) > self._most_pinned:
-                self._forget_those_gone()
+                self._prune_pinned()
         return shape
 
-    def _forget_those_gone(self) -> None:
-        """Drop the names of nodes that no pod is pinned to any more: seldom, as each one costs as much as a new one."""
+    def _prune_pinned(self) -> None:
+        """Prune dead pinned shapes. The threshold doubles to amortise the cost."""
         self._pinned = {name: shape for name, shape in (self._pinned or {}).items() if shape() is not None}
         self._most_pinned = max(_FEW, 2 * len(self._pinned))
 
 
-class PinnedShape(PodShape):
-    """What pods of one template that are pinned to one node have in common.
+class SinglePodShape(PodShape):
+    """The shape of one version of one pod, for plugins that may read any field. `pod` is complete, `memo` private."""
 
-    There is one for each node of a DaemonSet, so that next to nothing is its own: the rest is that of the `template`,
-    which is pinned to none.
+    __slots__ = ("_shared",)
+
+    def __init__(self, shared: PodShape, pod: Pod) -> None:
+        self._shared, self.pod, self.memo = shared, pod, {}
+        self.key, self.label_class = shared.key, shared.label_class
+        self._pinned, self._most_pinned = None, _FEW
+        self._take(shared.body)
+        self.shared_memo = shared.memo
+
+    @property
+    def shared(self) -> PodShape:
+        """The shape that in-tree plugins cache their results under."""
+        return self._shared
+
+    def content_key(self) -> bytes:
+        """Return a key that is equal for pods that differ only in name, UID, versions, timestamps and status."""
+        meta = self.pod.metadata
+        return self.key + _encode((meta.annotations, meta.owner_references, self.pod.spec))
+
+
+class PinnedShape(PodShape):
+    """The shape of a template's pods that are pinned to one node.
+
+    A DaemonSet has one per node, so almost everything is shared with the unpinned `template`.
     """
 
     __slots__ = ("node_name", "template")
@@ -183,17 +213,17 @@ class PinnedShape(PodShape):
 
     @property
     def key(self) -> bytes:  # type: ignore[override]
-        """What identifies it."""
+        """The template's key followed by the node name."""
         return self.template.key + self.node_name.encode()
 
     @property
     def pod(self) -> Pod:  # type: ignore[override]
-        """One of its pods, made anew each time."""
+        """The template's pod with the pin, built on each access."""
         return pinned_to(self.template.pod, self.node_name)
 
 
 def _anonymous(pod: Pod) -> Pod:
-    """A pod without what makes it this one of its like, and without labels."""
+    """Return a pod without its identity, node, labels and status, except a pending pod's resize status."""
     return replace(
         pod,
         metadata=replace(pod.metadata, name="", uid="", resource_version="", labels={}),
@@ -203,38 +233,44 @@ def _anonymous(pod: Pod) -> Pod:
 
 
 def _resize_of(pod: Pod) -> PodStatus | None:
-    """What the status says of an in-place resize; None if nothing, as of nearly all pods."""
+    """Return the in-place resize fields of a pod's status, or None if there are none."""
     status = pod.status
-    told: tuple[ContainerStatus, ...] = ()
-    told_first: tuple[ContainerStatus, ...] = ()
-    if status.container_statuses or status.init_container_statuses:  # as of none that has not been started
-        told = tuple(s for s in status.container_statuses if _tells_of_resize(s))
-        told_first = tuple(s for s in status.init_container_statuses if _tells_of_resize(s))
+    containers: tuple[ContainerStatus, ...] = ()
+    init_containers: tuple[ContainerStatus, ...] = ()
+    if status.container_statuses or status.init_container_statuses:  # empty until the pod starts
+        containers = tuple(s for s in status.container_statuses if _reports_resize(s))
+        init_containers = tuple(s for s in status.init_container_statuses if _reports_resize(s))
     infeasible = bool(status.conditions) and is_resize_infeasible(pod)
-    if not (told or told_first or infeasible) and status.resources is None and status.allocated_resources is None:
+    if (
+        not (containers or init_containers or infeasible)
+        and status.resources is None
+        and status.allocated_resources is None
+    ):
         return None
     return PodStatus(
         conditions=tuple(c for c in status.conditions if infeasible and c.type == POD_RESIZE_PENDING)[:1],
-        container_statuses=told,
-        init_container_statuses=told_first,
+        container_statuses=containers,
+        init_container_statuses=init_containers,
         allocated_resources=status.allocated_resources,
         resources=status.resources,
     )
 
 
-def _tells_of_resize(status: ContainerStatus) -> bool:
+def _reports_resize(status: ContainerStatus) -> bool:
     return status.allocated_resources is not None or status.resources is not None
 
 
 def usage_of(pod: Pod) -> Usage:
-    """What this very pod takes, in-place resizes included."""
+    """Return a pod's usage, including in-place resizes."""
     taken = existing_requests(pod)
     return Usage(taken.requests, taken.nonzero_cpu, taken.nonzero_memory, host_ports(pod), taken.thousandths)
 
 
 def host_ports(pod: Pod) -> tuple[HostPort, ...]:
-    """Host ports of containers and sidecars; those of plain init containers are not counted (SUBTLETY of HostPortInfo:
-    an empty address is 0.0.0.0, an empty protocol TCP)."""
+    """Return the host ports of containers and sidecars, but not of plain init containers.
+
+    As in HostPortInfo, the address defaults to 0.0.0.0 and the protocol to TCP.
+    """
     spec = pod.spec
     sidecars = [c for c in spec.init_containers if c.restart_policy == "Always"] if spec.init_containers else ()
     return tuple(
@@ -246,9 +282,9 @@ def host_ports(pod: Pod) -> tuple[HostPort, ...]:
 
 
 def fingerprint(pod: Pod, affinity: Affinity | None) -> bytes:
-    """The key of a pod's body: equal for pods that no plugin can tell apart, but by their labels.
+    """Return the key of a pod's body, using `affinity` in place of the pod's own.
 
-    `affinity` stands for that of the pod.
+    It is equal for pods that in-tree plugins can distinguish only by labels.
     """
     meta, spec = pod.metadata, pod.spec
     volumes = spec.volumes
@@ -280,9 +316,11 @@ def fingerprint(pod: Pod, affinity: Affinity | None) -> bytes:
 
 
 class ShapeTable:
-    """Interns shapes, their bodies and label classes; these go when no pod has them any more."""
+    """Interns shapes, bodies and label classes by weak reference."""
 
     def __init__(self) -> None:
+        self.per_pod = False
+        """Whether each pod gets a `SinglePodShape`. Set it before the first pod is read."""
         self._shapes: weakref.WeakValueDictionary[bytes, PodShape] = weakref.WeakValueDictionary()
         self._bodies: weakref.WeakValueDictionary[bytes, PodBody] = weakref.WeakValueDictionary()
         self._classes: weakref.WeakValueDictionary[bytes, LabelClass] = weakref.WeakValueDictionary()
@@ -293,7 +331,7 @@ class ShapeTable:
     def shape(self, pod: Pod) -> PodShape:
         """The shape of a pod."""
         affinity = pod.spec.affinity
-        # The constraints of spreading go by the node affinity; a pod with both is rare.
+        # Spread constraints depend on node affinity, so the rare pod with both is not treated as pinned.
         if affinity is not None and not pod.spec.topology_spread_constraints:
             pin = pin_of(affinity)
             if pin:
@@ -309,7 +347,11 @@ class ShapeTable:
             if body is None:
                 body = self._bodies[rest] = PodBody(replace(pod, spec=replace(pod.spec, affinity=affinity)))
             shape = self._shapes[key] = PodShape(key, body, self.label_class(pod.metadata.namespace, labels))
-        return shape
+        if not self.per_pod:
+            return shape
+        if affinity is not pod.spec.affinity:
+            pod = replace(pod, spec=replace(pod.spec, affinity=affinity))
+        return SinglePodShape(shape, pod)
 
     def label_class(self, namespace: str, labels: Mapping[str, str]) -> LabelClass:
         """The class of pods with these labels."""
@@ -320,9 +362,9 @@ class ShapeTable:
         return found
 
     def usage(self, shape: PodShape, pod: Pod) -> Usage:
-        """What a pod takes: as its shape says, unless its status tells of an in-place resize."""
+        """Return a pod's usage: that of its shape, unless its status reports an in-place resize."""
         if not pod.spec.node_name:
-            return shape.usage  # the shape of a pod that waits has it all
+            return shape.usage  # a pending pod's shape includes its resize status
         resize = _resize_of(pod)
         if resize is None:
             return shape.usage
@@ -333,5 +375,7 @@ class ShapeTable:
             usage = usage_of(pod)
             if usage == shape.usage:
                 usage = shape.usage
+            if len(usages) >= _MAX_USAGES:
+                usages.clear()
             usages[key] = usage
         return usage

@@ -1,4 +1,4 @@
-"""The state of the cluster: the one thing that decisions read, kept live by events."""
+"""The cluster state that decisions read and informer events update."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 from scheduler.cache.assumed import AssumedObjects
 from scheduler.cache.changes import Change
 from scheduler.cache.counters import Counters
-from scheduler.cache.nodes import CPU, MEMORY, NodeTable
+from scheduler.cache.nodes import NodeTable
 from scheduler.cache.nominations import Nominations
 from scheduler.cache.objects import ObjectStore
 from scheduler.cache.pods import NO_ROW, PodInfo, PodTable, pod_info
@@ -33,8 +33,8 @@ _PORTS: Final = int(Change.PORTS)
 class ClusterState:
     """Nodes, pods, counters and the other objects that plugins read.
 
-    Since a cycle runs without interruption, the live state is its snapshot. All changes go through the methods here,
-    which keep columns, counters and change logs in step.
+    The state does not change during a cycle, so it needs no snapshot. All changes go through these methods, which keep
+    columns, counters and change logs consistent.
     """
 
     def __init__(self) -> None:
@@ -53,7 +53,7 @@ class ClusterState:
     # nodes
 
     def set_node(self, node: Node) -> Change:
-        """Add or update a node; what changed. Pods that name it and were there before it are counted from now on."""
+        """Add or update a node and return the changes. Pods already assigned to a new node are counted on it."""
         is_new = node.metadata.name not in self.nodes
         row, changed = self.nodes.set(node)
         if is_new:
@@ -62,25 +62,26 @@ class ClusterState:
         return changed
 
     def remove_node(self, name: str) -> None:
-        """Remove a node, if it is there. Its pods stay known, but count nowhere until it is back."""
+        """Remove a node, if present. Its pods stay stored, but are not counted until it returns."""
         row = self.nodes.rows.get(name)
         if row is None:
             return
         for pod in self.pods.on_node(name):
             self._apply(pod, row, -1)
         self.nodes.remove(name)
+        self.pods.forget_node(name)
 
     # pods
 
     def info(self, pod: Pod) -> PodInfo:
-        """The record of a pod, its shape interned; it is not stored."""
+        """Build a pod's record and intern its shape, without storing the pod."""
         return pod_info(pod, self.shapes)
 
     def set_pod(self, pod: PodInfo) -> PodInfo | None:
-        """Store an assigned pod, or a newer version of it; the version before, assumed ones included."""
+        """Add or update an assigned pod, and return the previous record, which may be an assumed one."""
         old = self.pods.get(pod.uid)
         self._assumed.pop(pod.uid, None)
-        if old is not None and _uses_alike(old, pod):
+        if old is not None and _same_usage(old, pod):
             if old.shape is not pod.shape and old.row != NO_ROW:
                 self.counters.recount(old, pod, old.row)
                 self.nodes.log.append(old.row, _POD)
@@ -94,7 +95,7 @@ class ClusterState:
         return old
 
     def remove_pod(self, uid: str) -> PodInfo | None:
-        """Remove an assigned pod; the record it had, or None if there was none."""
+        """Remove an assigned pod and return its record, or None."""
         pod = self.pods.get(uid)
         if pod is not None:
             self._assumed.pop(uid, None)
@@ -102,9 +103,9 @@ class ClusterState:
         return pod
 
     def assume(self, pod: PodInfo, node_name: str) -> PodInfo:
-        """Count a pod on the node it was given, before it is bound; the record that stands for it there.
+        """Count a pod on its selected node before binding, and return the assigned record.
 
-        Raises ValueError if the pod is on a node already.
+        Raises ValueError if the pod is already on a node.
         """
         if self.pods.get(pod.uid) is not None:
             raise ValueError(f"pod {pod.key} ({pod.uid}) is in the cache, so can't be assumed")
@@ -114,7 +115,7 @@ class ClusterState:
         return placed
 
     def forget(self, uid: str) -> PodInfo | None:
-        """Take an assumption back; the record, or None if the pod was bound (or removed) in the meantime."""
+        """Undo `assume` and return the record, or None if the pod has since been bound or removed."""
         pod = self._assumed.pop(uid, None)
         if pod is not None:
             self._take(pod)
@@ -136,24 +137,17 @@ class ClusterState:
             self._apply(pod, row, 1)
 
     def _take(self, pod: PodInfo) -> None:
+        self.pods.remove(pod)
         if pod.row != NO_ROW:
             self._apply(pod, pod.row, -1)
-        self.pods.remove(pod)
+        else:
+            self.pods.forget_node(pod.node_name)
 
     def _apply(self, pod: PodInfo, row: int, sign: int) -> None:
         """Count a pod in (sign 1) or out (-1) of a row, everywhere."""
         nodes, usage = self.nodes, pod.usage
-        requested = nodes.requested
-        for resource, amount in usage.requests.items():
-            index = nodes.resources.get(resource)
-            if index is None:
-                index = nodes.resource(resource)
-                requested = nodes.requested
-            requested[index, row] += sign * amount
-        nodes.nonzero[CPU, row] += sign * usage.nonzero_cpu
-        nodes.nonzero[MEMORY, row] += sign * usage.nonzero_memory
-        nodes.pod_count[row] += sign
-        changed = _USE
+        nodes.add_usage(row, usage, sign)
+        changed = _USE | int(Change.ALLOCATABLE) if usage.unknown else _USE
         if usage.ports:
             nodes.ports.add(row, usage.ports, sign)
             changed |= _PORTS
@@ -176,7 +170,7 @@ class ClusterState:
 
     @contextmanager
     def what_if_columns(self, rows: npt.NDArray[np.intp], usages: Sequence[Usage]) -> Iterator[ColumnTrial]:
-        """Try pods with these usages on, or off, many (distinct) rows at once; see there for what may be asked then."""
+        """Temporarily add or remove these usages on many distinct rows. See `ColumnTrial` for the limits."""
         trial = ColumnTrial(self.nodes, rows, usages)
         try:
             yield trial
@@ -195,7 +189,7 @@ class ClusterState:
     # everything else
 
     def set_namespace(self, namespace: Namespace) -> None:
-        """Add or update a namespace: its labels are what namespace selectors look at."""
+        """Store a namespace's labels for namespace selectors."""
         name, labels = namespace.metadata.name, namespace.metadata.labels
         if self._namespaces.get(name) != labels:
             self._namespaces[name] = labels
@@ -213,7 +207,7 @@ class ClusterState:
 
     @property
     def namespaces_version(self) -> int:
-        """Moves on when a namespace comes, goes or has other labels."""
+        """A number that increases when a namespace is added, removed or relabelled."""
         return self.counters.namespaces_version
 
     def set_object(self, kind: str, item: Any) -> None:
@@ -223,13 +217,13 @@ class ClusterState:
     def remove_object(self, kind: str, namespace: str, name: str) -> None:
         """Remove an object of another kind, if it is there."""
         self.objects.remove(kind, namespace, name)
+        self.assumed_objects.discard(kind, namespace, name)
 
 
-def _uses_alike(old: PodInfo, new: PodInfo) -> bool:
-    """Whether all that is counted of a pod by its node is the same, as of any pod that was assumed and is bound now.
+def _same_usage(old: PodInfo, new: PodInfo) -> bool:
+    """Return whether two versions of a pod use their node equally, as when an assumed pod is bound.
 
-    Its labels may differ: the API server gives those of the node's topology to each pod as it is bound (admission
-    plugin PodTopologyLabels).
+    Labels may differ: the PodTopologyLabels admission plugin adds the node's topology labels on binding.
     """
     return (
         old.node_name == new.node_name

@@ -18,10 +18,9 @@ NO_LABELS: Final[Mapping[str, str]] = {}
 
 
 class PodTerm(msgspec.Struct, frozen=True):
-    """Which pods a term is about, and the label key whose values are its domains.
+    """A compiled affinity term. It is hashable, so that equal terms of different pods are counted together.
 
-    It is about pods of the listed namespaces and of those whose labels `namespace_selector` selects (None: no more),
-    with labels that `selector` matches. Hashable: equal terms of different pods are counted together.
+    It selects pods that match `selector`, in `namespaces` or in those that the optional `namespace_selector` matches.
     """
 
     namespaces: frozenset[str]
@@ -30,7 +29,7 @@ class PodTerm(msgspec.Struct, frozen=True):
     topology_key: str
 
     def matches(self, namespace: str, namespace_labels: Mapping[str, str], labels: Mapping[str, str]) -> bool:
-        """Whether a pod of that namespace with these labels is meant (AffinityTerm.Matches)."""
+        """Return whether the term selects a pod with this namespace and labels (AffinityTerm.Matches)."""
         return (
             namespace in self.namespaces
             or (self.namespace_selector is not None and self.namespace_selector.matches(namespace_labels))
@@ -66,28 +65,28 @@ def compile_term(term: PodAffinityTerm, namespace: str) -> PodTerm:
 
 
 def compile_terms(affinity: Affinity | None, namespace: str) -> tuple[PodTerms, str]:
-    """All terms of a pod's affinity, and what of them does not parse ("" if all does).
+    """Return a pod's compiled affinity terms and an error message, which is "" if all are valid.
 
-    A list with a term that does not parse is left out whole (pkg/scheduler/framework/types.go, NewPodInfo).
+    A list with an invalid term is omitted entirely (pkg/scheduler/framework/types.go, NewPodInfo).
     """
     if affinity is None or (affinity.pod_affinity is None and affinity.pod_anti_affinity is None):
         return NO_TERMS, ""
-    problems: list[str] = []
+    errors: list[str] = []
 
     def required(name: str, kind: PodAffinity | None) -> tuple[PodTerm, ...]:
         terms = kind.required_during_scheduling_ignored_during_execution if kind is not None else ()
         try:
             return tuple(compile_term(term, namespace) for term in terms)
-        except SelectorError as problem:
-            problems.append(f"{name}: {problem}")
+        except SelectorError as exc:
+            errors.append(f"{name}: {exc}")
             return ()
 
     def preferred(name: str, kind: PodAffinity | None, sign: int) -> tuple[tuple[PodTerm, int], ...]:
         terms = kind.preferred_during_scheduling_ignored_during_execution if kind is not None else ()
         try:
             return tuple((compile_term(term.pod_affinity_term, namespace), sign * term.weight) for term in terms)
-        except SelectorError as problem:
-            problems.append(f"{name}: {problem}")
+        except SelectorError as exc:
+            errors.append(f"{name}: {exc}")
             return ()
 
     near, apart = affinity.pod_affinity, affinity.pod_anti_affinity
@@ -96,4 +95,4 @@ def compile_terms(affinity: Affinity | None, namespace: str) -> tuple[PodTerms, 
         required("requiredAntiAffinityTerms", apart),
         (*preferred("preferredAffinityTerms", near, 1), *preferred("preferredAntiAffinityTerms", apart, -1)),
     )
-    return terms, aggregate(problems) if problems else ""
+    return terms, aggregate(errors) if errors else ""

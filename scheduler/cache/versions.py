@@ -1,8 +1,7 @@
-"""Vectors that are patched in place, as they were at some earlier time.
+"""Provides earlier versions of vectors that are patched in place.
 
-Whoever wants to see a vector later as it is now holds a `Version` of it. No copy is made for that: each patch leaves
-with the version before it what it overwrote, and a link to the version after it. So old versions are found by walking
-to a newer one that is there in full and undoing what came since; what nobody holds any more is freed by itself.
+Holding a `Version` copies nothing. Each patch stores the overwritten values in the previous version and links it to the
+next. Restoring walks to a full vector and undoes the patches. Unreferenced versions are freed automatically.
 """
 
 from __future__ import annotations
@@ -18,9 +17,9 @@ from scheduler.kernels.rows import narrowed
 Vector = npt.NDArray[Any]
 
 FULL_EVERY: Final = 128
-"""After so many patches a copy is kept: it bounds the walk to an old version, and what one old version keeps alive."""
+"""Patches between full copies. This bounds the time to restore a version and the memory that it retains."""
 _SHARE: Final = 16
-"""A patch of more than one row in so many is not worth more than a copy."""
+"""A patch of more than one row in this many is stored as a full copy."""
 
 _OBJECT: Final = 88
 _ARRAY: Final = sys.getsizeof(np.empty(0, np.int64))
@@ -28,7 +27,7 @@ _INT: Final = 32
 
 
 class Ledger:
-    """The bytes that are kept for the sake of records."""
+    """Counts the bytes that decision records retain."""
 
     __slots__ = ("bytes",)
 
@@ -37,7 +36,7 @@ class Ledger:
 
 
 class Version:
-    """A vector as it was at one moment, for as long as this is held."""
+    """The contents of a vector at one moment."""
 
     __slots__ = ("_age", "_copy", "_cost", "_ledger", "_next", "_owner", "_rows", "_values")
 
@@ -52,7 +51,7 @@ class Version:
         self._cost = 0
 
     def restore(self) -> Vector:
-        """The vector as it was, in an array of its own; it may have become longer at its end since."""
+        """Return the contents as a new array, which may have extra entries at the end."""
         chain = []
         version = self
         while version._next is not None:
@@ -63,16 +62,16 @@ class Version:
             assert version._owner is not None
             source = version._owner.vector
             assert source is not None
-        # Codes and scores are kept in as few bytes as hold them; what is undone may need more.
+        # Copies use the narrowest dtype, but the restored values may need a wider one.
         restored: Vector = source.astype(np.int64) if source.dtype.kind in "iu" else source.copy()
         for step in reversed(chain):
             restored[step._rows] = step._values
         return restored
 
     def patched(self, vector: Vector, rows: int | npt.NDArray[np.intp], known: Vector | None = None) -> Version:
-        """These rows, or this one, are about to be overwritten; the version that the vector has then.
+        """Save rows that are about to be overwritten, and return the next version.
 
-        `known` is what several rows hold so far, an array that nobody changes any more.
+        `known` may supply their current values, in an array that is not modified afterwards.
         """
         ledger, age, count = self._ledger, self._age + 1, 1 if isinstance(rows, int) else len(rows)
         owner = self._owner
@@ -95,7 +94,7 @@ class Version:
         return follower
 
     def keep(self, vector: Vector) -> None:
-        """The vector is about to go, or to become another one: keep a copy."""
+        """Copy a vector that is about to be replaced or dropped."""
         self._copy = shrunk(vector)
         self._owner = None
         self._cost = _OBJECT + memory_of(self._copy)
@@ -106,7 +105,7 @@ class Version:
 
 
 class Versioned:
-    """A vector that tells its versions of every change. `vector` is None while there is nothing to store."""
+    """A vector that notifies its versions of changes. `vector` is None while there is nothing to store."""
 
     __slots__ = ("_version", "vector")
 
@@ -115,33 +114,33 @@ class Versioned:
         self._version: Version | None = None
 
     def hold(self, ledger: Ledger) -> Version:
-        """The vector, which must be there, as it is now."""
+        """Return the current version. The vector must exist."""
         version = self._version
         if version is None:
             version = self._version = Version(self, ledger)
         return version
 
     def before_patch(self, rows: int | npt.NDArray[np.intp], known: Vector | None = None) -> None:
-        """To be called before rows, or one, are overwritten; `known`: what several hold so far, if it is at hand."""
+        """Call this before overwriting rows. `known` may supply their current values."""
         if self._version is not None and self.vector is not None:
             self._version = self._version.patched(self.vector, rows, known)
 
     def before_change(self) -> None:
-        """To be called before the vector becomes another one, or goes."""
+        """Call this before replacing or dropping the vector."""
         if self._version is not None and self.vector is not None:
             self._version.keep(self.vector)
             self._version = None
 
 
 def memory_of(array: Vector) -> int:
-    """The bytes that an array takes; of one whose values are all one and the same, that is one value."""
+    """Return an array's size in bytes. A broadcast array counts as one value."""
     if array.ndim and len(array) and not array.strides[0]:
         return 2 * _ARRAY + array.itemsize
     return _ARRAY + array.nbytes
 
 
 def shrunk(vector: Vector) -> Vector:
-    """A copy in as few bytes as hold all values: of integers that are all equal only one is kept."""
+    """Return a copy in the narrowest dtype. Uniform integers are stored as one value."""
     if vector.dtype.kind not in "iu" or not len(vector):
         return vector.copy()
     narrow = narrowed(vector)
@@ -150,6 +149,6 @@ def shrunk(vector: Vector) -> Vector:
     if narrow is not None:
         return narrow
     lowest, highest = np.minimum.reduce(vector), np.maximum.reduce(vector)
-    # Of signed integers, one that holds ~highest holds highest.
+    # A signed type that holds ~highest also holds highest.
     bound = highest if lowest >= 0 else min(lowest, ~highest)
     return vector.astype(np.min_scalar_type(bound))

@@ -1,8 +1,8 @@
-"""Changes that are tried and taken back, by the ordinary incremental updates."""
+"""Hypothetical changes to the cluster state, applied and undone by the normal incremental updates."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import numpy as np
 import numpy.typing as npt
@@ -19,13 +19,16 @@ if TYPE_CHECKING:
 
 Rows = npt.NDArray[np.intp]
 
+_MAX_AMOUNT: Final = 1 << 46
+_MAX_SUM: Final = 1 << 62
+"""Below these limits, adding up to 65,536 pods to a row cannot overflow."""
+
 
 class WhatIf:
-    """Pods added and removed for the length of a trial; undone in reverse order.
+    """Temporarily adds and removes pods, and undoes the changes in reverse order.
 
-    Counts, columns, counters and the order of a node's pods are exactly as before afterwards; caches follow through the
-    change logs as they do for any other change. `steps` are the changes so far: (1, pod) for one that came, (-1, pod)
-    for one that went.
+    Columns, counters and pod order are restored exactly. Caches follow the change logs as usual. `steps` lists (1, pod)
+    for each addition and (-1, pod) for each removal.
     """
 
     __slots__ = ("_orders", "_pods", "_put", "_take", "steps")
@@ -38,7 +41,7 @@ class WhatIf:
         self.steps: list[tuple[int, PodInfo]] = []
 
     def add(self, pod: PodInfo, node_name: str) -> PodInfo:
-        """Count a pod on a node; the record that stands for it there."""
+        """Add a pod to a node and return the assigned record."""
         placed = pod.on(node_name)
         self._note_order(node_name)
         self._put(placed)
@@ -46,7 +49,7 @@ class WhatIf:
         return placed
 
     def remove(self, pod: PodInfo) -> None:
-        """Take an assigned pod away."""
+        """Remove an assigned pod."""
         self._note_order(pod.node_name)
         self._take(pod)
         self.steps.append((-1, pod))
@@ -57,7 +60,7 @@ class WhatIf:
         self.steps.append((1, pod))
 
     def undo(self) -> None:
-        """Take back everything that was tried."""
+        """Undo all changes."""
         while self.steps:
             sign, pod = self.steps.pop()
             (self._take if sign > 0 else self._put)(pod)
@@ -70,26 +73,38 @@ class WhatIf:
 
 
 class ColumnTrial:
-    """Many nodes tried at once, amounts only: what pods take is moved in the columns of the node table.
+    """Temporarily changes `requested`, `nonzero` and `pod_count` of many nodes at once.
 
-    These are `requested`, `nonzero` and `pod_count`. No table of pods, counter, port or change log follows, so that
-    only filters may be asked meanwhile that read nothing but columns. Undone as a whole.
+    The pod table, counters, ports and change log are not updated, so only filters that read nothing but columns may
+    run.
     """
 
-    __slots__ = ("_amounts", "_nodes", "_rows", "_saved")
+    __slots__ = ("_amounts", "_exact", "_exact_moves", "_indices", "_nodes", "_rows", "_saved", "_usages")
 
     def __init__(self, nodes: NodeTable, rows: Rows, usages: Sequence[Usage]) -> None:
         self._amounts = amounts(nodes, usages)
         self._nodes = nodes
         self._rows = rows
         self._saved = nodes.requested[:, rows].copy(), nodes.nonzero[:, rows].copy(), nodes.pod_count[rows].copy()
+        self._usages = usages
+        self._indices = list(nodes.resources.values())
+        self._exact_moves: list[tuple[int, Usage, int]] = []
+        largest_sum = max(self._saved[0].max(initial=0), self._saved[1].max(initial=0))
+        # Sums that may overflow and resources without an index need the bookkeeping of `add_usage`.
+        self._exact = (
+            largest_sum >= _MAX_SUM
+            or self._amounts.max(initial=0) >= _MAX_AMOUNT
+            or not all(usage.requests.keys() <= nodes.resources.keys() for usage in usages)
+        )
 
     def move(self, rows: Rows, usages: Rows, sign: int) -> None:
-        """Add a pod to each of these rows (sign 1) or take one away (-1); `usages` says by index what it takes.
-
-        The rows must be distinct.
-        """
-        if len(rows) == 1:  # as where one node has changed since the last attempt
+        """Add (sign 1) or remove (-1) one pod on each of these distinct rows. `usages` holds usage indices."""
+        if self._exact:
+            for row, index in zip(rows.tolist(), usages.tolist(), strict=True):
+                self._nodes.add_usage(row, self._usages[index], sign)
+                self._exact_moves.append((row, self._usages[index], sign))
+            return
+        if len(rows) == 1:  # common: one node changed since the last attempt
             self._move_one(rows.item(), sign * self._amounts[:, usages.item()])
             return
         taken = self._amounts[:, usages]
@@ -107,8 +122,8 @@ class ColumnTrial:
         self._nodes.pod_count[row] += taken.item(-1)
 
     def move_all(self, rows: Rows, usages: Rows, sign: int) -> None:
-        """As `move`, for rows that may come several times."""
-        if len(rows) == len(set(rows.tolist())):
+        """Like `move`, but rows may repeat."""
+        if self._exact or len(rows) == len(set(rows.tolist())):
             self.move(rows, usages, sign)
             return
         taken = sign * self._amounts[:, usages]
@@ -121,14 +136,20 @@ class ColumnTrial:
     def undo(self) -> None:
         """Put the columns back as they were."""
         nodes, rows = self._nodes, self._rows
-        nodes.requested[:, rows], nodes.nonzero[:, rows], nodes.pod_count[rows] = self._saved
+        while self._exact_moves:
+            row, usage, sign = self._exact_moves.pop()
+            nodes.add_usage(row, usage, -sign)
+        requested, nodes.nonzero[:, rows], nodes.pod_count[rows] = self._saved
+        # A filter may have given a resource its index during the trial. Its amounts are not in the saved copy.
+        for index in self._indices:
+            nodes.requested[index, rows] = requested[index]
 
 
 class NodeTrial:
-    """Nodes changed and added for the length of a trial; undone in reverse order.
+    """Temporarily changes and adds nodes, and undoes the changes in reverse order.
 
-    Rows, columns and the order of the nodes are as before afterwards, also where they are looked at meanwhile; caches
-    follow through the change log. The row of a node that was added is the one that the next new node gets.
+    Rows, columns and node order are restored, even if they were read meanwhile. Caches follow the change log. The next
+    new node reuses the row of an added one.
     """
 
     __slots__ = ("_add", "_nodes", "_order", "_remove", "_steps")
@@ -141,7 +162,7 @@ class NodeTrial:
         self._order = nodes.order.names()
 
     def set(self, node: Node) -> None:
-        """Let a node be as given, or add it if there is none of its name."""
+        """Add or replace a node."""
         name = node.metadata.name
         row = self._nodes.rows.get(name)
         if row is None:
@@ -149,14 +170,14 @@ class NodeTrial:
             self._steps.append(name)
         else:
             self._steps.append(self._nodes.node(row))
-            self._nodes.stand_in(node)
+            self._nodes.substitute(node)
 
     def undo(self) -> None:
-        """Take back everything that was tried."""
+        """Undo all changes."""
         while self._steps:
             step = self._steps.pop()
             if isinstance(step, str):
                 self._remove(step)
             else:
-                self._nodes.stand_in(step)
+                self._nodes.substitute(step)
         self._nodes.order.restore(self._order)

@@ -1,1 +1,1 @@
-"""The `berth` command: one module a subcommand."""
+"""The `berth` command line, with one module per subcommand."""

@@ -1,11 +1,12 @@
-"""`berth config`: what a configuration amounts to."""
+"""`berth config`: validates a configuration and prints it with defaults."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from scheduler.cli.errors import OK, complain, warn
 from scheduler.cli.parsers import add_command
-from scheduler.cli.problems import OK, complain, warn
+from scheduler.config.volcano.flags import add_volcano_flags
 
 if TYPE_CHECKING:
     import argparse
@@ -14,9 +15,10 @@ if TYPE_CHECKING:
 
 _EPILOG = """\
 examples:
-  berth config                                    what `berth run` works with if nothing is configured
-  berth config --config berth.yaml                the same for a file; an error names every bad field
+  berth config                                    print the default configuration of `berth run`
+  berth config --config berth.yaml                validate a file; the error names every invalid field
   berth config --config berth.yaml -o json | jq .profiles[].schedulerName
+  berth config --volcano-conf scheduler.conf      validate a Volcano conf and print the parts that take effect
   berth config features                           all feature gates: value, stage, default
 
 documentation: docs/configuration.md
@@ -28,25 +30,30 @@ def add_parser(subparsers: SubParsers) -> None:
     parser = add_command(
         subparsers,
         "config",
-        help="check a configuration and print it with all defaults",
-        description="Read a KubeSchedulerConfiguration as `berth run` does, check it, and print it with defaults set.",
+        help="validate a configuration and print it with defaults",
+        description="Validate a KubeSchedulerConfiguration as `berth run` does, and print it with defaults applied.",
         epilog=_EPILOG,
     )
     parser.add_argument(
         "what",
         nargs="?",
-        choices=("show", "features"),
+        choices=("show", "features", "rbac"),
         default="show",
-        help="show: the configuration (default); features: the feature gates",
+        help="show: the configuration (default); features: the feature gates; "
+        "rbac: the rules that the enabled plugins declare, as chart values",
     )
-    parser.add_argument("--config", metavar="FILE", default="", help="the configuration (default: Berth's own)")
-    parser.add_argument("--feature-gates", metavar="A=true,B=false", action="append", help="gates to switch")
+    parser.add_argument("--config", metavar="FILE", default="", help="configuration file (default: built in)")
+    parser.add_argument("--feature-gates", metavar="A=true,B=false", action="append", help="feature gates to set")
     parser.add_argument("-o", "--output", choices=("yaml", "json"), default="yaml", help="format (default yaml)")
+    add_volcano_flags(parser)
 
 
 def main(namespace: argparse.Namespace) -> int:
     """Print the effective configuration, or the gates."""
-    from scheduler.app.configuration import all_plugins, check_plugins, read_config, supported_gates
+    from scheduler.assembly.configuration import all_plugins, check_plugins, read_config, supported_gates
+    from scheduler.assembly.declarations import rbac_rules
+    from scheduler.assembly.volcano_settings import read_volcano_settings
+    from scheduler.cli.structured import as_json, as_yaml, printable_json, printable_yaml
     from scheduler.config.render import to_json, to_yaml
 
     try:
@@ -56,10 +63,21 @@ def main(namespace: argparse.Namespace) -> int:
         else:
             registry = all_plugins()
             config = read_config(namespace.config, gates=gates, registry=registry)
-            check_plugins(config, gates=gates, registry=registry, source=namespace.config)
-            text = (to_json if namespace.output == "json" else to_yaml)(config)
-    except (ValueError, OSError) as problem:
-        return complain(problem)
+            profiles = check_plugins(config, gates=gates, registry=registry, source=namespace.config)
+            volcano = read_volcano_settings(namespace, config)
+            warnings += volcano.conf.warnings if volcano else ()
+            render = as_json if namespace.output == "json" else as_yaml
+            if namespace.what == "rbac":
+                rules = volcano.rbac_rules(profiles) if volcano else rbac_rules(profiles)
+                text = render({"rbac": {"extraRules": rules}})
+            elif volcano:
+                text = render(volcano.conf.to_document())
+            else:
+                text = (
+                    printable_json(to_json(config)) if namespace.output == "json" else printable_yaml(to_yaml(config))
+                )
+    except (ValueError, OSError) as exc:
+        return complain(exc)
     for warning in warnings:
         warn(warning)
     print(text, end="")

@@ -1,23 +1,27 @@
-"""`berth demo`: the scheduler at work on a cluster inside this process, with what it did and why."""
+"""`berth demo`: runs the scheduler on an in-process cluster and explains the results."""
 
 from __future__ import annotations
 
 import asyncio
+import shlex
 import sys
+from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
+from scheduler.cli.errors import OK, complain, note
 from scheduler.cli.parsers import add_command
-from scheduler.cli.problems import OK, complain
+from scheduler.escaping import escape_line, unwrapped
 
 if TYPE_CHECKING:
     import argparse
     from collections.abc import Sequence
 
-    from scheduler.app.decisions import PodDecision
-    from scheduler.app.demo import DemoReport
     from scheduler.cli.parsers import SubParsers
-    from scheduler.explain.grid import Part
+    from scheduler.explain.text.grid import Part
+    from scheduler.simulate.decisions import PodDecision
+    from scheduler.simulate.demo import DemoReport
 
+_EXAMPLES: Final = Path(__file__).parents[1] / "simulate" / "examples"
 _GREEN: Final = "\x1b[32m"
 _PLAIN: Final = "\x1b[0m"
 
@@ -27,50 +31,57 @@ def add_parser(subparsers: SubParsers) -> None:
     parser = add_command(
         subparsers,
         "demo",
-        help="schedule manifests on a cluster inside this process, and show why",
+        help="schedule manifests on an in-process cluster and explain the results",
         description=(
             "Run the scheduler on a cluster inside this process. Its nodes, and the Pods that ask for\n"
             "schedulerName: berth, are read from manifests. It ends when nothing more can be placed."
         ),
-        epilog="example:\n  berth demo deploy/examples\n",
+        epilog="examples:\n  berth demo\n  berth demo nodes.yaml workloads/\n",
     )
-    parser.add_argument("filename", nargs="+", metavar="FILE", help="manifests: files, or directories of them")
-    parser.add_argument("--seed", type=int, default=0, metavar="N", help="for breaking ties (default 0: reproducible)")
+    parser.add_argument(
+        "filename", nargs="*", metavar="FILE", help="files or directories (default: a built-in example)"
+    )
+    parser.add_argument("--seed", type=int, default=0, metavar="N", help="tie-breaking seed (default 0)")
 
 
 def main(namespace: argparse.Namespace) -> int:
     """Run the command; its exit status."""
-    from scheduler.app.admission import AdmissionError
-    from scheduler.app.manifests import ManifestError
+    from scheduler.simulate.admission import AdmissionError
+    from scheduler.simulate.inputs.manifests import ManifestError
+    from scheduler.simulate.world import ChangeError
 
     try:
-        return _main(namespace.filename, namespace.seed)
-    except (ManifestError, AdmissionError) as problem:
-        return complain(problem)
+        return _main(namespace.filename or [str(_EXAMPLES)], namespace.seed)
+    except (ManifestError, AdmissionError, ChangeError) as exc:
+        return complain(exc)
 
 
 def _main(paths: Sequence[str], seed: int) -> int:
-    from scheduler.app.configuration import all_plugins, read_config
-    from scheduler.app.demo import Demo
-    from scheduler.app.manifests import read_manifests
+    from scheduler.assembly.configuration import all_plugins, read_config
+    from scheduler.cli.simulate.inputs import base_world
     from scheduler.config.features import FeatureGates
-    from scheduler.explain.grid import show
+    from scheduler.explain.text.grid import show
+    from scheduler.simulate.demo import Demo
+    from scheduler.simulate.inputs.manifests import read_manifests
 
     gates, registry = FeatureGates(), all_plugins()
-    objects = read_manifests(paths).objects
+    manifests = read_manifests(paths)
+    world, notes = base_world(manifests)
     config = read_config("", gates=gates, registry=registry)
-    demo = Demo(objects, config, registry=registry, gates=gates, bound=_print_bound, seed=seed)
+    demo = Demo(world.objects(), config, registry=registry, gates=gates, bound=_print_bound, seed=seed, world=world)
     print(f"{' '.join(paths)}: {demo.summary}\n")
     report = asyncio.run(demo.run())
-    show(sys.stdout, [*_told(report), *_next_steps(paths)])
+    for remark in (*manifests.notes, *notes, *manifests.findings, *demo.findings()):
+        note(str(remark))
+    show(sys.stdout, [*_report_parts(report), *_next_steps(paths)])
     return OK
 
 
 def _print_bound(decision: PodDecision) -> None:
-    node = f"{decision.node:<8}"
+    pod, node = (escape_line(text, sys.stdout.encoding) for text in (decision.pod, f"{decision.node:<8}"))
     if sys.stdout.isatty():
         node = f"{_GREEN}{node}{_PLAIN}"
-    print(f"{decision.pod:<24} -> {node} {_reason(decision)}")
+    print(f"{pod:<24} -> {node} {_reason(decision)}", file=unwrapped(sys.stdout))
 
 
 def _reason(decision: PodDecision) -> str:
@@ -84,11 +95,10 @@ def _reason(decision: PodDecision) -> str:
     return f"{points} points, {what}; {fit} of {every} nodes fit"
 
 
-def _told(report: DemoReport) -> list[Part]:
-    from scheduler.app.decisions import SCHEDULED
-    from scheduler.explain import table
-    from scheduler.explain.grid import Styled
-    from scheduler.explain.whynot import text
+def _report_parts(report: DemoReport) -> list[Part]:
+    from scheduler.explain.text import table, whynot
+    from scheduler.explain.text.grid import Styled
+    from scheduler.simulate.decisions import SCHEDULED
 
     parts: list[Part] = []
     bound = len(report.with_status(SCHEDULED))
@@ -100,23 +110,23 @@ def _told(report: DemoReport) -> list[Part]:
         parts.append(Styled(f"\nWhy {pending.pod} stays pending", "bold"))
         parts.append(table.rejections(pending.record.infeasible))
         if pending.why_not is not None:
-            parts += text.helps(pending.why_not)
+            parts += whynot.helps(pending.why_not)
         parts.append(Styled(f"its event: {pending.message}", "dim"))
     if report.gated:
-        parts.append(Styled("\nNot looked at yet", "bold"))
+        parts.append(Styled("\nGated pods", "bold"))
         for decision in report.gated:
             parts.append(Styled(f"{decision.pod}: {decision.message}"))
-            parts += text.helps(decision.why_not) if decision.why_not is not None else []
+            parts += whynot.helps(decision.why_not) if decision.why_not is not None else []
     return parts
 
 
 def _next_steps(paths: Sequence[str]) -> list[Part]:
-    from scheduler.explain.grid import Styled
+    from scheduler.explain.text.grid import Styled
 
-    files = " ".join(f"-f {path}" for path in paths)
+    files = " ".join(f"-f {shlex.quote(path)}" for path in paths)
     steps = {
         f"berth simulate {files} -o wide": "every score of every pod",
-        "make run KUBECONFIG=~/.kube/config": "schedule the pods of a real cluster that ask for it",
+        "berth run": "schedule the pods of a real cluster that ask for it",
     }
-    width = max(map(len, steps))
+    width = min(max(map(len, steps)), 48)  # the path of the built-in example can be long
     return [Styled("\nNext", "bold"), *(Styled(f"{step:<{width}}   {what}") for step, what in steps.items())]

@@ -1,100 +1,128 @@
-"""`berth explain`: why a pod is where it is, or why it is nowhere and what would help."""
+"""`berth explain`: shows why a pod was placed on its node, or why it is pending and what would help."""
 
 from __future__ import annotations
 
-import asyncio
 import sys
+import time
+from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
+from scheduler.api.type_names import NAMES, NODE, POD, POD_GROUP, ObjectType, find_type
+from scheduler.cli import groups
+from scheduler.cli.errors import FAILED, OK, complain, note, warn
 from scheduler.cli.parsers import add_command
-from scheduler.cli.problems import FAILED, OK, complain
+from scheduler.escaping import escape_message
 
 if TYPE_CHECKING:
     import argparse
     from collections.abc import Sequence
 
-    from scheduler.app.asking import Asking
     from scheduler.cli.parsers import SubParsers
     from scheduler.client.auth import Connection
     from scheduler.explain.explanation import PodExplanation
     from scheduler.explain.views import Decision, Evaluation, NodeComparison, PodView
+    from scheduler.remote.api_client import DecisionsClient
 
 _EPILOG: Final = """\
 examples:
-  berth explain pod web-1 -n shop                why is it there: the winner beside the next best node
-  berth explain pod web-1 -n shop --node c2      ... and beside c2
+  berth explain pod web-1 -n shop                compare its node with the runner-up
+  berth explain pod web-1 -n shop --node c2      ... and with c2
   berth explain pod big -n shop                  why is it pending, and what would help
-  berth explain pod big -n shop --fresh          what would be decided now, leaving out what was recorded
-  berth explain pod web-1 --attempt 4711 -o json one attempt on record, all of it
-  berth explain pod web-1 --from-cluster         ask no scheduler: decide here, from what you may read
+  berth explain pod big -n shop --fresh          show only a fresh evaluation
+  berth explain pod web-1 --attempt 4711 -o json one recorded attempt in full
+  berth explain pod web-1 --from-cluster         evaluate locally, without a running scheduler
+  berth explain deploy/web -n shop               a workload's pending pod, or else its newest
+  berth explain podgroup train -n ml             why a Volcano gang waits, and what would admit it
+  berth explain pg train -f jobs/                the same from files, without a cluster
   berth explain node c2                          the pods on a node
   kubectl berth explain pod web-1 -n shop        the same as a kubectl plugin
 
-A pod that has a node is explained by the attempt that placed it. For one that has none, what was recorded and what a
-fresh evaluation says now are told apart; each change that would help was tried before it is printed. Where no Berth is
-found, the decision is taken here, by the same code, from the objects that you may read; it says so.
+For a scheduled pod, shows the attempt that placed it. For a pending pod, shows the recorded attempt and a fresh
+evaluation; each suggestion is verified before it is printed. If no Berth scheduler is found, the command says so and
+evaluates the pod locally, with the same code, from the objects you can read.
 
-Exit status: 0 if there was something to say, 1 if not (nothing known, no way, no right), 2 for unusable flags.
+Exit status: 0 on success, 1 on failure (not found, unreachable or forbidden), 2 for invalid flags.
 """
 
 
 def add_parser(subparsers: SubParsers) -> None:
     """Add the command to those of `berth`."""
-    from scheduler.cli.reaching import RIGHTS, add_flags
+    from scheduler.cli.remote import PERMISSIONS, add_flags
 
     parser = add_command(
         subparsers,
         "explain",
-        help="why a pod is where it is, or why it is pending and what would help",
+        help="explain a pod's placement, or why it is pending and what would help",
         description="Ask the running scheduler what it decided, and why.",
-        epilog=_EPILOG + "\n" + RIGHTS,
+        epilog=_EPILOG + "\n" + PERMISSIONS,
     )
-    parser.add_argument("kind", choices=("pod", "node"), help="what to explain")
-    parser.add_argument("name", metavar="NAME", help="its name; a pod's may be NAMESPACE/NAME")
-    parser.add_argument("-n", "--namespace", default="", metavar="NAME", help="the pod's (default: your context's)")
+    kind = parser.add_argument("kind", metavar="TYPE[/NAME]", help=f"what to explain: {', '.join(NAMES)}")
+    vars(kind)["completer"] = lambda **_: NAMES
+    # With nargs="?", argparse would reject `explain pod -n shop NAME`.
+    name = parser.add_argument("name", metavar="NAME", help="object name or NAMESPACE/NAME; omit it after TYPE/NAME")
+    name.required = False
+    parser.add_argument("-n", "--namespace", default="", metavar="NAME", help="namespace (default: from the context)")
     parser.add_argument(
         "-o", "--output", default="table", choices=("table", "json", "yaml"), help="table (default), json or yaml"
     )
     parser.add_argument(
         "--node", action="append", default=[], metavar="NAME", help="compare with this node, too (may be repeated)"
     )
-    parser.add_argument("--attempt", type=int, default=None, metavar="ID", help="explain this attempt on record")
+    parser.add_argument("--attempt", type=int, default=None, metavar="ID", help="explain this recorded attempt")
     which = parser.add_mutually_exclusive_group()
-    which.add_argument("--recorded", action="store_true", help="only what was recorded")
-    which.add_argument("--fresh", action="store_true", help="only what would be decided now")
-    which.add_argument("--from-cluster", action="store_true", help="decide here, from what you may read")
+    which.add_argument("--recorded", action="store_true", help="show only the recorded attempt")
+    which.add_argument("--fresh", action="store_true", help="show only a fresh evaluation")
+    which.add_argument("--from-cluster", action="store_true", help="evaluate locally from the cluster's objects")
+    groups.add_local_flags(parser)
     add_flags(parser)
 
 
 def main(namespace: argparse.Namespace) -> int:
     """Run the command; its exit status."""
-    from scheduler.app.manifests import ManifestError
-    from scheduler.app.reach import ReachError
-    from scheduler.client.auth import AuthError
-
+    word, slash, name = namespace.kind.partition("/")
+    kind = find_type(word)
+    if kind is None:
+        return complain(f"cannot explain type {word!r}: use one of {', '.join(NAMES)}")
+    name = name if slash else namespace.name or ""
+    if (slash and namespace.name) or name.count("/") > 1 or not all(name.split("/")):
+        return complain(f"name one object: explain {word} NAME, or explain {word}/NAME")
+    namespace.kind, namespace.name = kind.singular, name
     if problem := _unusable(namespace):
         return complain(problem)
-    try:
-        return asyncio.run(_explain_node(namespace) if namespace.kind == "node" else _explain_pod(namespace))
-    except AuthError as problem:
-        return complain(problem)
-    except (ReachError, ManifestError) as problem:
-        return complain(problem, code=FAILED)
+    if kind == NODE:
+        return groups.run(_explain_node(namespace))
+    return groups.run(_explain_group(namespace) if kind == POD_GROUP else _explain_pod(namespace, kind))
 
 
 def _unusable(namespace: argparse.Namespace) -> str:
     if namespace.kind == "node" and (namespace.node or namespace.attempt is not None or namespace.from_cluster):
-        return "--node, --attempt and --from-cluster go with explain pod"
+        return "--node, --attempt and --from-cluster apply only to explain pod"
     if namespace.attempt is not None and (namespace.fresh or namespace.from_cluster):
-        return "--attempt is one on record: leave out --fresh and --from-cluster"
+        return "--attempt selects a recorded attempt: omit --fresh and --from-cluster"
+    if namespace.kind == "podgroup":
+        pod_flags = namespace.node or namespace.attempt is not None or namespace.recorded
+        return "--node, --attempt and --recorded apply only to explain pod" if pod_flags else ""
+    if namespace.filename:
+        return "--filename applies only to explain podgroup: for pods, use berth simulate -f PATH -o wide"
+    if namespace.volcano_conf and not namespace.from_cluster:
+        return "--volcano-conf applies only to explain podgroup, and to explain pod --from-cluster"
     return ""
 
 
+async def _explain_group(namespace: argparse.Namespace) -> int:
+    from scheduler.cli.remote import connection_of
+    from scheduler.explain.text.groups import group_parts
+
+    key = _names(namespace, await connection_of(namespace) if groups.uses_cluster(namespace) else None)
+    view = await groups.fetch(namespace, lambda scheduler: scheduler.pod_group(*key), lambda local: local.group(*key))
+    return groups.print_view(namespace, view, group_parts)
+
+
 async def _explain_node(namespace: argparse.Namespace) -> int:
-    from scheduler.cli.reaching import asking, connection_of
+    from scheduler.cli.remote import asking, connection_of
     from scheduler.cli.structured import as_json, as_yaml
-    from scheduler.explain.grid import show
-    from scheduler.explain.node_text import node_parts
+    from scheduler.explain.text.grid import show
+    from scheduler.explain.text.nodes import node_parts
 
     async with asking(namespace, await connection_of(namespace)) as scheduler:
         node = await scheduler.node(namespace.name)
@@ -105,62 +133,89 @@ async def _explain_node(namespace: argparse.Namespace) -> int:
     return OK
 
 
-async def _explain_pod(namespace: argparse.Namespace) -> int:
-    from scheduler.app.reach import NoSchedulerError
-    from scheduler.cli.reaching import asking, connection_of
+async def _explain_pod(namespace: argparse.Namespace, kind: ObjectType) -> int:
+    from scheduler.cli.remote import asking, connection_of
+    from scheduler.client.transport.session import Session
+    from scheduler.remote.leader import NoSchedulerError
+    from scheduler.remote.workloads import choose_pod
 
     connection = await connection_of(namespace)
     where, name = _names(namespace, connection)
+    if kind != POD:
+        async with Session(connection, qps=0) as session:
+            name, summary = await choose_pod(session, kind, where, name)
+        note(f"{summary}. Explaining pod/{name}.")
     if namespace.from_cluster:
         return _print(namespace, await _here(namespace, where, name))
     try:
         async with asking(namespace, connection) as scheduler:
             explanation = await _asked(scheduler, namespace, where, name)
-    except NoSchedulerError as problem:
+    except NoSchedulerError as exc:
         if namespace.recorded or namespace.attempt is not None:
             raise
-        print(f"{problem}\nDeciding here instead, from what you may read of the cluster.\n", file=sys.stderr)
+        print(f"{escape_message(str(exc))}\n{groups.LOCAL_NOTICE}", file=sys.stderr)
         explanation = await _here(namespace, where, name)
     return _print(namespace, explanation)
 
 
-def _names(namespace: argparse.Namespace, connection: Connection) -> tuple[str, str]:
+def _names(namespace: argparse.Namespace, connection: Connection | None) -> tuple[str, str]:
     within, slash, name = namespace.name.rpartition("/")
-    return (within if slash else namespace.namespace or connection.namespace or "default"), name
+    return (within if slash else namespace.namespace or (connection.namespace if connection else "") or "default"), name
 
 
-async def _asked(scheduler: Asking, namespace: argparse.Namespace, where: str, name: str) -> PodExplanation:
+async def _asked(scheduler: DecisionsClient, namespace: argparse.Namespace, where: str, name: str) -> PodExplanation:
     """What the scheduler says."""
-    from scheduler.app.reach import ReachError
     from scheduler.explain.explanation import explain
+    from scheduler.remote.leader import ReachError
 
     pod = await scheduler.pod(where, name)
     if pod is None:
-        raise ReachError(f"the scheduler knows no pod {where}/{name}: -n NAMESPACE says where it is")
+        raise ReachError(f"the scheduler knows no pod {where}/{name}: set its namespace with -n NAMESPACE")
     decision = await _recorded(scheduler, namespace, pod)
     evaluation = await _fresh(scheduler, namespace, pod, decision, where, name)
-    time = evaluation.time if evaluation is not None else (await scheduler.overview()).time
+    now = evaluation.time if evaluation is not None else await _now(scheduler)
     compared = await _compared(scheduler, decision, namespace.node)
-    return explain(pod, time=time, decision=decision, evaluation=evaluation, asked=namespace.node, compared=compared)
+    return explain(pod, time=now, decision=decision, evaluation=evaluation, asked=namespace.node, compared=compared)
 
 
-async def _compared(scheduler: Asking, decision: Decision | None, asked: Sequence[str]) -> list[NodeComparison]:
+async def _now(scheduler: DecisionsClient) -> str:
+    """Return the scheduler's time, or this machine's if the caller may not read the overview."""
+    from scheduler.api.times import format_time
+    from scheduler.remote.api_client import ForbiddenError
+
+    with suppress(ForbiddenError):
+        return (await scheduler.overview()).time
+    return format_time(time.time())
+
+
+async def _compared(
+    scheduler: DecisionsClient, decision: Decision | None, asked: Sequence[str]
+) -> list[NodeComparison]:
     """The node of a record against the next best and those that were asked for, in the scheduler's words."""
+    from scheduler.remote.api_client import ForbiddenError
+
     if decision is None or not decision.summary.node or not decision.summary.id:
         return []
-    found = [await scheduler.comparison(decision.summary.id, other) for other in dict.fromkeys(["", *asked])]
+    found = []
+    with suppress(ForbiddenError):  # the explanation then compares the recorded scores
+        found = [await scheduler.comparison(decision.summary.id, other) for other in dict.fromkeys(["", *asked])]
     known = {one.other: one for one in found if one is not None}
     return list(known.values())
 
 
-async def _recorded(scheduler: Asking, namespace: argparse.Namespace, pod: PodView) -> Decision | None:
-    if namespace.attempt is not None:
+async def _recorded(scheduler: DecisionsClient, namespace: argparse.Namespace, pod: PodView) -> Decision | None:
+    if namespace.attempt is not None and (pod.latest is None or pod.latest.summary.id != namespace.attempt):
         return await scheduler.decision(namespace.attempt)
     return None if namespace.fresh else pod.latest
 
 
 async def _fresh(
-    scheduler: Asking, namespace: argparse.Namespace, pod: PodView, decision: Decision | None, where: str, name: str
+    scheduler: DecisionsClient,
+    namespace: argparse.Namespace,
+    pod: PodView,
+    decision: Decision | None,
+    where: str,
+    name: str,
 ) -> Evaluation | None:
     """A fresh evaluation where it says more: for a pod without a node, or one of which nothing is on record."""
     if namespace.recorded or namespace.attempt is not None:
@@ -172,23 +227,26 @@ async def _fresh(
 
 async def _here(namespace: argparse.Namespace, where: str, name: str) -> PodExplanation:
     """What this process decides, from the cluster's objects."""
-    from scheduler.app.live import read_cluster
-    from scheduler.app.own_evaluation import evaluate_here
+    from scheduler.api.objects import Pod
+    from scheduler.simulate.inputs.live import read_cluster
+    from scheduler.simulate.local_explain import evaluate_here
 
     live = await read_cluster(namespace.kubeconfig, namespace.context)
-    for note in live.notes:
-        print(note, file=sys.stderr)
+    if live.version.warning:
+        warn(live.version.warning)
+    pods = (one for one in live.objects if isinstance(one, Pod) and one.metadata.name == name)
+    if any(
+        (pod.metadata.namespace, pod.spec.scheduler_name) == (where, namespace.volcano_scheduler_name) for pod in pods
+    ):
+        return (await groups.load(namespace)).pod(where, name)
+    for text in live.notes:
+        note(text)
     return evaluate_here(live.objects, where, name, asked=namespace.node)
 
 
 def _print(namespace: argparse.Namespace, explanation: PodExplanation) -> int:
-    from scheduler.cli.structured import as_json, as_yaml
     from scheduler.explain.explanation import story
-    from scheduler.explain.grid import show
 
-    if namespace.output != "table":
-        sys.stdout.write(as_json(explanation) if namespace.output == "json" else as_yaml(explanation))
-    else:
-        show(sys.stdout, story(explanation, asked=namespace.node))
+    groups.print_view(namespace, explanation, lambda view: story(view, asked=namespace.node))
     known = explanation.decision is not None or explanation.evaluation is not None
-    return OK if known else FAILED
+    return OK if known or explanation.pod.placement else FAILED

@@ -1,11 +1,11 @@
-"""`berth help`: the help of a command."""
+"""`berth help`: prints a command's help."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from scheduler.cli.errors import OK
 from scheduler.cli.parsers import add_command
-from scheduler.cli.problems import OK
 
 if TYPE_CHECKING:
     import argparse

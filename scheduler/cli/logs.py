@@ -1,13 +1,18 @@
-"""The log of a running scheduler: lines as klog writes them, or JSON as component-base does."""
+"""Formats log records as klog text or as component-base JSON."""
 
 from __future__ import annotations
 
 import json
 import logging
+import os
+import stat
 import sys
 import time
 import traceback
 from typing import Final
+
+from scheduler.cli.log_pipe import PipeHandler
+from scheduler.escaping import escape_line, escape_message
 
 _ERROR_LETTERS: Final = ((logging.CRITICAL, "F"), (logging.ERROR, "E"), (logging.WARNING, "W"))
 _DEBUG_FROM: Final = 4
@@ -26,8 +31,8 @@ def verbosity(levelno: int) -> int:
 
 
 def set_up(*, style: str, verbosity: int) -> None:
-    """Send the log to standard error, as "text" or "json". Libraries are heard from warnings on, or from -v 6."""
-    handler = logging.StreamHandler(sys.stderr)
+    """Send the log to standard error, as "text" or "json". Below -v 6, libraries log only warnings and errors."""
+    handler = _stderr_handler()
     handler.setFormatter(JsonFormatter() if style == "json" else KlogFormatter())
     root = logging.getLogger()
     root.handlers[:] = [handler]
@@ -36,16 +41,26 @@ def set_up(*, style: str, verbosity: int) -> None:
     logging.captureWarnings(True)
 
 
+def _stderr_handler() -> logging.Handler:
+    """Return a handler for standard error. Pipes, sockets and terminals can stall, so a thread writes to those."""
+    try:
+        descriptor = sys.stderr.fileno()
+        can_stall = not stat.S_ISREG(os.fstat(descriptor).st_mode)
+    except (OSError, AttributeError):
+        can_stall = False
+    return PipeHandler(descriptor) if can_stall else logging.StreamHandler(sys.stderr)
+
+
 class KlogFormatter(logging.Formatter):
     """`I1130 08:09:18.123456    4711 file.py:12] message`, times local."""
 
     def format(self, record: logging.LogRecord) -> str:
-        """One record; a traceback follows on lines of its own."""
+        """Format a record. Further lines, including a traceback, are indented as in klog."""
         letter = next((letter for least, letter in _ERROR_LETTERS if record.levelno >= least), "I")
         stamp = time.strftime("%m%d %H:%M:%S", time.localtime(record.created))
         micros = int(record.created % 1 * 1e6)
         head = f"{letter}{stamp}.{micros:06d} {record.process:7d} {record.filename}:{record.lineno}] "
-        return head + record.getMessage() + "".join(f"\n{line}" for line in _trace(record))
+        return head + escape_message("\n".join((record.getMessage(), *_trace(record))))
 
 
 class JsonFormatter(logging.Formatter):
@@ -64,13 +79,13 @@ class JsonFormatter(logging.Formatter):
             entry["v"] = verbosity(record.levelno)
         if trace := _trace(record):
             entry["stacktrace"] = "\n".join(trace)
-        return json.dumps(entry, ensure_ascii=False)
+        return escape_line(json.dumps(entry, ensure_ascii=False))
 
 
 def _trace(record: logging.LogRecord) -> list[str]:
     if not record.exc_info or record.exc_info[0] is None:
         return []
-    return "".join(traceback.format_exception(*record.exc_info)).rstrip().splitlines()
+    return "".join(traceback.format_exception(*record.exc_info)).rstrip().split("\n")
 
 
 def flush() -> None:

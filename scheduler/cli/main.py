@@ -1,14 +1,17 @@
-"""The `berth` command line. Importing it, and asking it for help, loads nothing that talks to a cluster."""
+"""Entry point of `berth`. Importing it or printing help does not load the cluster client."""
 
 from __future__ import annotations
 
 import argparse
 import os
 import sys
+from contextlib import nullcontext
 from importlib import import_module
 from typing import TYPE_CHECKING, Final, Protocol, cast
 
-from scheduler.cli.problems import FAILED, OK
+from scheduler.cli.errors import FAILED, OK
+from scheduler.cli.global_flags import add_global_flags, command_first
+from scheduler.cli.streams import escaped_output
 from scheduler.version import KUBERNETES_VERSION, __version__
 
 if TYPE_CHECKING:
@@ -16,7 +19,20 @@ if TYPE_CHECKING:
 
     from scheduler.cli.parsers import SubParsers
 
-COMMANDS: Final = ("run", "explain", "pending", "page", "simulate", "shadow", "demo", "config", "version", "help")
+COMMANDS: Final = (
+    "run",
+    "explain",
+    "pending",
+    "queues",
+    "page",
+    "simulate",
+    "shadow",
+    "demo",
+    "config",
+    "version",
+    "completion",
+    "help",
+)
 
 _INTERRUPTED: Final = 130
 _EPILOG: Final = """\
@@ -24,13 +40,14 @@ examples:
   berth run                                  schedule the Pods that ask for schedulerName: berth, with the
                                              cluster and the credentials of your kubeconfig
   berth run --config berth.yaml -v 2         the same with a KubeSchedulerConfiguration, as in a cluster
-  berth explain pod web-1 -n shop            why a pod is where it is, or pending and what would help
-  berth pending -A                           the waiting pods, by what holds them up
-  berth page                                 the queue, every decision and the cluster in a browser
-  berth simulate -f cluster.yaml             what would go where, and why, without a cluster
-  berth shadow                               how far kube-scheduler's decisions agree, before you switch
-  berth demo deploy/examples                 the scheduler at work on a small cluster in this process
-  berth config --config berth.yaml           what a configuration amounts to once defaults are in
+  berth explain pod web-1 -n shop            explain a pod's placement, or why it is pending
+  berth pending -A                           list pending pods, grouped by cause
+  berth queues                               list Volcano's queues and their shares
+  berth page                                 open the web UI
+  berth simulate -f cluster.yaml             simulate scheduling without a cluster
+  berth shadow                               compare kube-scheduler's decisions with Berth's
+  berth demo                                 run the scheduler on a small in-process cluster
+  berth config --config berth.yaml           validate a configuration and print it with defaults
   berth help run                             all flags of a command
 
 documentation: docs/operations.md (endpoints, signals, logs), docs/configuration.md, docs/architecture.md
@@ -58,6 +75,7 @@ def build_parser(program: str = "berth", commands: Sequence[str] = COMMANDS) -> 
     )
     version = f"berth {__version__} (decides as kube-scheduler {KUBERNETES_VERSION})"
     parser.add_argument("--version", action="version", version=version)
+    add_global_flags(parser)
     subparsers = parser.add_subparsers(dest="command", metavar="COMMAND", title="commands")
     for name in commands:
         _command(name).add_parser(subparsers)
@@ -71,22 +89,28 @@ def kubectl() -> int:
 
 def main(arguments: Sequence[str] | None = None, program: str = "berth") -> int:
     """Run one command; its exit code: 0, 1 if it failed, 2 if what it was given can't be used."""
-    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy would start threads for algebra that nobody does here
-    given = sys.argv[1:] if arguments is None else arguments
+    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy would start unused BLAS threads
+    given = command_first(sys.argv[1:] if arguments is None else arguments, COMMANDS)
     # Each command's module takes its time to load, so only the one that is asked for is, where that is plain.
     one_is_enough = bool(given) and given[0] in COMMANDS and given[0] != "help"
     parser = build_parser(program, given[:1] if one_is_enough else COMMANDS)
-    namespace = parser.parse_args(arguments)
+    if "_ARGCOMPLETE" in os.environ:  # set by the script of `berth completion`
+        from argcomplete import autocomplete
+
+        autocomplete(parser, always_complete_options=False)
+    namespace = parser.parse_args(given)
     if namespace.command is None:
         parser.print_help()
         return OK
     try:
-        code = _command(namespace.command).main(namespace)
+        # argparse colours its help, which holds no text from objects.
+        with nullcontext() if namespace.command == "help" else escaped_output():
+            code = _command(namespace.command).main(namespace)
         sys.stdout.flush()
     except KeyboardInterrupt:
         return _INTERRUPTED
     except BrokenPipeError:
-        # Whoever read our output has had enough; keep Python from complaining when it closes the stream.
+        # The reader closed the pipe; keep Python from complaining when it closes the stream.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         return FAILED
     return code

@@ -1,4 +1,4 @@
-"""`berth page`: the page of the running scheduler, in a browser on this machine."""
+"""`berth page`: opens the running scheduler's web UI in a local browser."""
 
 from __future__ import annotations
 
@@ -8,8 +8,8 @@ import sys
 import webbrowser
 from typing import TYPE_CHECKING, Final
 
+from scheduler.cli.errors import FAILED, OK, complain
 from scheduler.cli.parsers import add_command, port
-from scheduler.cli.problems import FAILED, OK, complain
 
 if TYPE_CHECKING:
     import argparse
@@ -18,65 +18,67 @@ if TYPE_CHECKING:
 
 _EPILOG: Final = """\
 examples:
-  berth page                          open it, with the cluster and the credentials of your kubeconfig
-  berth page --no-browser             only print its address
-  berth page --port 8080              at this port of 127.0.0.1, for a tunnel to the machine that you sit at
+  berth page                          open the web UI, using your kubeconfig
+  berth page --no-browser             only print the URL
+  berth page --port 8080              use a fixed port on 127.0.0.1, for example for an SSH tunnel
   berth page --server https://host:10259 --certificate-authority ca.crt
 
-The page is served on 127.0.0.1 below a secret path, and asks the scheduler with your rights: treat its address as you
-would treat a password. It ends with Ctrl-C.
+The web UI is served on 127.0.0.1 under a secret path and queries the scheduler with your permissions, so treat its
+URL like a password. Press Ctrl-C to stop.
 
-Exit status: 0 once it is ended, 1 if the scheduler can't be asked, 2 for unusable flags.
+Exit status: 0 when stopped, 1 if the scheduler cannot be queried, 2 for invalid flags.
 """
 
 
 def add_parser(subparsers: SubParsers) -> None:
     """Add the command to those of `berth`."""
-    from scheduler.cli.reaching import RIGHTS, add_flags
+    from scheduler.cli.remote import PERMISSIONS, add_flags
 
     parser = add_command(
         subparsers,
         "page",
-        help="the queue, every decision and the cluster in a browser",
-        description="Show the running scheduler's page in a browser on this machine.",
-        epilog=_EPILOG + "\n" + RIGHTS,
+        help="open the web UI: queue, decisions and cluster",
+        description="Open the running scheduler's web UI in a local browser.",
+        epilog=_EPILOG + "\n" + PERMISSIONS,
     )
-    parser.add_argument("--no-browser", action="store_true", help="print the address, and open nothing")
-    parser.add_argument("--port", type=port, default=0, metavar="PORT", help="of 127.0.0.1 (default: any that is free)")
+    parser.add_argument("--no-browser", action="store_true", help="print the URL without opening a browser")
+    parser.add_argument(
+        "--port", type=port, default=0, metavar="PORT", help="port on 127.0.0.1 (default: any free port)"
+    )
     add_flags(parser)
 
 
 def main(namespace: argparse.Namespace) -> int:
     """Run the command; its exit status."""
-    from scheduler.app.reach import ReachError
     from scheduler.client.auth import AuthError
+    from scheduler.remote.leader import ReachError
 
     try:
         asyncio.run(_serve(namespace))
     except KeyboardInterrupt:
         return OK
-    except AuthError as problem:
-        return complain(problem)
-    except ReachError as problem:
-        return complain(problem, code=FAILED)
-    except OSError as problem:
-        return complain(f"--port {namespace.port}: {problem.strerror or problem}", code=FAILED)
+    except AuthError as exc:
+        return complain(exc)
+    except ReachError as exc:
+        return complain(exc, code=FAILED)
+    except OSError as exc:
+        return complain(f"--port {namespace.port}: {exc.strerror or exc}", code=FAILED)
     return OK
 
 
 async def _serve(namespace: argparse.Namespace) -> None:
-    from scheduler.app.asking import Asking
-    from scheduler.app.page_proxy import PageProxy, Reconnecting
-    from scheduler.cli.reaching import connection_of, way_of
+    from scheduler.cli.remote import connection_of, way_of
+    from scheduler.remote.api_client import DecisionsClient
+    from scheduler.remote.ui_proxy import PageProxy, Reconnecting
 
     connection = await connection_of(namespace)
     requests = Reconnecting(lambda: way_of(namespace, connection))
     try:
-        await Asking(requests).overview()  # whoever may not see it is told here and not in the browser
+        await DecisionsClient(requests).overview()  # report missing permissions here, not in the browser
         proxy = PageProxy(requests)
         async with proxy.serving(namespace.port):
             print(proxy.address, flush=True)
-            print("Whoever has this address can ask the scheduler with your rights. Ctrl-C ends it.", file=sys.stderr)
+            print("Anyone with this URL can query the scheduler with your permissions. Ctrl-C stops.", file=sys.stderr)
             if not namespace.no_browser and _has_screen():
                 await _open(proxy.address_once)
             await asyncio.Event().wait()

@@ -1,4 +1,4 @@
-"""Making the parsers of subcommands alike, and the kinds of values that several of them take."""
+"""Parser setup and argument types shared by the subcommands."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def whole(*, least: int) -> Callable[[str], int]:
     def read(text: str) -> int:
         value = _digits(text)
         if value is None or value < least:
-            raise argparse.ArgumentTypeError(f"{text!r} is no number from {least} up")
+            raise argparse.ArgumentTypeError(f"{text!r} is not a number from {least} up")
         return value
 
     return read
@@ -47,7 +47,7 @@ def port(text: str) -> int:
     """A TCP port, or 0 for none in particular. Raises argparse.ArgumentTypeError."""
     value = _digits(text)
     if value is None or value > 65535:
-        raise argparse.ArgumentTypeError(f"{text!r} is no port: they are 1 to 65535")
+        raise argparse.ArgumentTypeError(f"{text!r} is not a port from 1 to 65535")
     return value
 
 

@@ -1,13 +1,13 @@
-"""`berth pending`: the pods that wait, grouped by what holds them up."""
+"""`berth pending`: lists pending pods, grouped by cause."""
 
 from __future__ import annotations
 
 import asyncio
-import sys
 from typing import TYPE_CHECKING, Final
 
+from scheduler.cli.errors import FAILED, complain
+from scheduler.cli.groups import print_view
 from scheduler.cli.parsers import add_command
-from scheduler.cli.problems import FAILED, OK, complain
 
 if TYPE_CHECKING:
     import argparse
@@ -16,66 +16,68 @@ if TYPE_CHECKING:
 
 _EPILOG: Final = """\
 examples:
-  berth pending                    the waiting pods of your context's namespace
-  berth pending -A                 of all namespaces
-  berth pending -n shop -o json    of one, for programs
+  berth pending                    pending pods in the current namespace
+  berth pending -A                 in all namespaces
+  berth pending -n shop -o json    in one namespace, as JSON
+  berth pending -l app=web -o wide filter by label, and list the pods' names
   kubectl berth pending -A         the same as a kubectl plugin
 
-Pods of one template that wait for the same reason are one line. `berth explain pod` says of one of them what would
+Pods of one template that wait for the same reason share a line. Use `berth explain pod` to see what would
 help.
 
-Exit status: 0, whether pods are waiting or not; 1 if the scheduler can't be asked; 2 for flags that can't be used.
+Exit status: 0, whether pods are waiting or not; 1 if the scheduler cannot be queried; 2 for invalid flags.
 """
 
 
 def add_parser(subparsers: SubParsers) -> None:
     """Add the command to those of `berth`."""
-    from scheduler.cli.reaching import RIGHTS, add_flags
+    from scheduler.cli.remote import PERMISSIONS, add_flags
 
     parser = add_command(
         subparsers,
         "pending",
-        help="the waiting pods, grouped by what holds them up",
-        description="Ask the running scheduler which pods wait, since when, why, and when they are tried again.",
-        epilog=_EPILOG + "\n" + RIGHTS,
+        help="list pending pods, grouped by cause",
+        description="List the running scheduler's pending pods with their age, cause and next retry.",
+        epilog=_EPILOG + "\n" + PERMISSIONS,
     )
-    which = parser.add_mutually_exclusive_group()
-    which.add_argument(
-        "-n", "--namespace", default="", metavar="NAME", help="of this namespace (default: your context's)"
-    )
-    which.add_argument("-A", "--all-namespaces", action="store_true", help="of all namespaces")
     parser.add_argument(
-        "-o", "--output", default="table", choices=("table", "json", "yaml"), help="table (default), json or yaml"
+        "-n", "--namespace", default="", metavar="NAME", help="namespace to list (default: from the context)"
+    )
+    parser.add_argument("-A", "--all-namespaces", action="store_true", help="list all namespaces; overrides -n")
+    parser.add_argument("-l", "--selector", default="", help="label selector, such as app=web,tier!=db")
+    parser.add_argument(
+        "-o",
+        "--output",
+        default="table",
+        choices=("table", "wide", "json", "yaml"),
+        help="table (default), wide, json or yaml",
     )
     add_flags(parser)
 
 
 def main(namespace: argparse.Namespace) -> int:
     """Run the command; its exit status."""
-    from scheduler.app.reach import ReachError
+    from scheduler.api.selector_text import selector_from_text
+    from scheduler.api.selectors import SelectorError
     from scheduler.client.auth import AuthError
+    from scheduler.remote.leader import ReachError
 
     try:
+        selector_from_text(namespace.selector)
         return asyncio.run(_pending(namespace))
-    except AuthError as problem:
-        return complain(problem)
-    except ReachError as problem:
-        return complain(problem, code=FAILED)
+    except (AuthError, SelectorError) as exc:
+        return complain(exc)
+    except ReachError as exc:
+        return complain(exc, code=FAILED)
 
 
 async def _pending(namespace: argparse.Namespace) -> int:
-    from scheduler.cli.reaching import asking, connection_of
-    from scheduler.cli.structured import as_json, as_yaml
-    from scheduler.explain.grid import show
-    from scheduler.explain.waiting import of_namespace, waiting
+    from scheduler.cli.remote import asking, connection_of
+    from scheduler.explain.text.pending import of_namespace, waiting
 
     connection = await connection_of(namespace)
     async with asking(namespace, connection) as scheduler:
-        pending = await scheduler.pending()
+        pending = await scheduler.pending(namespace.selector)
     if not namespace.all_namespaces:
         pending = of_namespace(pending, namespace.namespace or connection.namespace or "default")
-    if namespace.output != "table":
-        sys.stdout.write(as_json(pending) if namespace.output == "json" else as_yaml(pending))
-    else:
-        show(sys.stdout, waiting(pending))
-    return OK
+    return print_view(namespace, pending, lambda view: waiting(view, wide=namespace.output == "wide"))

@@ -1,4 +1,4 @@
-"""A line on the terminal that shows how far long work is; nothing where standard error is no terminal."""
+"""Shows a progress line on standard error, if that is a terminal."""
 
 from __future__ import annotations
 
@@ -6,28 +6,29 @@ import sys
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Final
 
-from scheduler.app.progress import unseen
+from scheduler.escaping import escape_line, unwrapped
+from scheduler.simulate.progress import unseen
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from scheduler.app.progress import Progress
+    from scheduler.simulate.progress import Progress
 
 _SHOWN_FROM: Final = 200
-"""Amount of work from which on it is worth a bar; what has no known amount is always told of."""
+"""Smallest total that gets a progress bar. Work with an unknown total is always shown."""
 
 
 @contextmanager
 def progress_line() -> Iterator[Progress]:
-    """What to tell of the work; the line is gone afterwards."""
+    """Yield a progress callback, and clear the line on exit."""
     if not sys.stderr.isatty():
         yield unseen
         return
     from rich.console import Console
     from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, TimeRemainingColumn
 
-    columns = (TextColumn("{task.description}"), BarColumn(), MofNCompleteColumn(), TimeRemainingColumn())
-    with Progress(*columns, console=Console(stderr=True), transient=True) as shown:
+    columns = (TextColumn("{task.description}", markup=False), BarColumn(), MofNCompleteColumn(), TimeRemainingColumn())
+    with Progress(*columns, console=Console(file=unwrapped(sys.stderr)), transient=True) as shown:
         task = shown.add_task("", total=None, visible=False)
         before = ""
 
@@ -35,7 +36,7 @@ def progress_line() -> Iterator[Progress]:
             nonlocal before
             visible = total is None or total >= _SHOWN_FROM
             if what != before:
-                shown.reset(task, description=what, total=total, completed=done, visible=visible)
+                shown.reset(task, description=escape_line(what), total=total, completed=done, visible=visible)
                 shown.refresh()
                 before = what
             else:

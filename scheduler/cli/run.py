@@ -1,4 +1,4 @@
-"""`berth run`: schedule the pods of a cluster."""
+"""`berth run`: schedules the pods of a cluster."""
 
 from __future__ import annotations
 
@@ -8,15 +8,17 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from scheduler.api import quantity
+from scheduler.cli.errors import FAILED, OK, complain
 from scheduler.cli.parsers import add_command, whole
-from scheduler.cli.problems import FAILED, OK, complain
 from scheduler.config.bursts import BUSY, EVENT_DELAY, INTERVAL, LONGEST, ROUND
 from scheduler.config.features import parse_bool
 from scheduler.config.flags import add_scheduler_flags, go_bool, ineffective, seconds
 from scheduler.config.recording import BYTES, RECORDS
+from scheduler.config.timeouts import RECONCILE_PERIOD, STALL_TIMEOUT
+from scheduler.config.volcano.flags import add_volcano_flags
 
 if TYPE_CHECKING:
-    from scheduler.app.settings import Settings
+    from scheduler.assembly.settings import Settings
     from scheduler.cli.parsers import SubParsers
 
 _DESCRIPTION = """\
@@ -26,23 +28,24 @@ Without --config there is one profile, whose schedulerName is "berth": Pods that
 kube-scheduler. With --config the file decides, as for kube-scheduler, whose name for a profile without one is
 "default-scheduler". The lease of the leader election is called "berth" unless the configuration names another.
 
-A changed --config file is taken up while the scheduler runs: its profiles, and percentageOfNodesToScore. One that is
-not valid is refused, and the last good one stays. All other fields, and flags, are read at the start only.
+A changed --config file is reloaded while the scheduler runs (profiles and percentageOfNodesToScore). An invalid
+file is rejected and the last valid one stays active. Other fields and flags are read only at startup.
 
-The cluster is that of --config's clientConnection.kubeconfig or of --kubeconfig; else the one that the process runs
-in; else that of $KUBECONFIG or ~/.kube/config."""
+The connection comes from clientConnection.kubeconfig in --config or from --kubeconfig, then from the in-cluster
+configuration, then from $KUBECONFIG or ~/.kube/config."""
 
 _EPILOG = """\
 examples:
-  berth run --leader-elect=false                    alone, on the cluster of your kubeconfig
+  berth run --leader-elect=false                    run a single instance, using your kubeconfig
   berth run --config /etc/berth/config.yaml -v 2    as the Helm chart runs it
   berth run --write-config-to berth.yaml            a file to start from
-  berth run --record-decisions=0                    keep nothing to explain decisions with
-  berth run --annotate-decisions                    show them in the pods' annotations as well
+  berth run --record-decisions=0                    do not record decisions
+  berth run --annotate-decisions                    also write decisions to pod annotations
+  berth run --volcano-conf scheduler.conf           also schedule Volcano's PodGroups and Queues
   kill -USR2 PID                                    compare the caches and dump them to the log
 
-SIGTERM and SIGINT stop it in order: no more pods are taken, binds under way end, the lease is released. A second
-one stops it at once. Exit codes: 0 stopped in order, 1 failed or lease lost, 2 configuration that can't be used.
+SIGTERM and SIGINT shut down gracefully: scheduling stops, in-flight binds finish, the lease is released. A second
+signal exits immediately. Exit codes: 0 graceful shutdown, 1 failure or lease lost, 2 invalid configuration.
 
 documentation: docs/operations.md, docs/configuration.md
 """
@@ -61,6 +64,7 @@ def add_parser(subparsers: SubParsers) -> None:
     )
     parser.usage = "berth run [flags]"
     own = parser.add_argument_group("Berth's own flags")
+    own.add_argument("--context", default="", metavar="NAME", help="kubeconfig context (default: the current one)")
     own.add_argument(
         "--self-check",
         type=go_bool,
@@ -76,7 +80,7 @@ def add_parser(subparsers: SubParsers) -> None:
         type=int,
         default=None,
         metavar="N",
-        help="break ties between nodes reproducibly (default: differently each time)",
+        help="tie-breaking seed (default: random)",
     )
     own.add_argument(
         "--record-decisions",
@@ -90,7 +94,7 @@ def add_parser(subparsers: SubParsers) -> None:
         type=_size,
         default=BYTES,
         metavar="SIZE",
-        help=f"memory that the records may take, as 64Mi; older ones lose details first (default {BYTES >> 20}Mi)",
+        help=f"memory limit for records, such as 64Mi; the oldest lose details first (default {BYTES >> 20}Mi)",
     )
     own.add_argument(
         "--annotate-decisions",
@@ -100,31 +104,47 @@ def add_parser(subparsers: SubParsers) -> None:
         default=False,
         metavar="true|false",
         help="write the outcome of each attempt to the pod's annotations, as kube-scheduler-simulator does: verdicts "
-        "and scores, up to 200Ki a pod (default false; needs the right to patch pods)",
+        "and scores, up to 200Ki a pod (default false; needs permission to patch pods)",
     )
     own.add_argument(
         "--shutdown-grace-period",
         type=seconds,
         default=20.0,
         metavar="VALUE",
-        help="how long binds under way may take after SIGTERM (default 20s)",
+        help="how long in-flight binds may take after SIGTERM (default 20s)",
+    )
+    own.add_argument(
+        "--stall-timeout",
+        type=_delay,
+        default=STALL_TIMEOUT,
+        metavar="VALUE",
+        help="fail /livez, give up the lease and exit if one scheduling attempt takes this long; 0 disables the check "
+        f"(default {STALL_TIMEOUT:g}s)",
+    )
+    own.add_argument(
+        "--cache-reconcile-period",
+        type=_delay,
+        default=RECONCILE_PERIOD,
+        metavar="VALUE",
+        help="compare the cache with the API server this often, and repair what lost watch events left wrong; "
+        f"0 disables it (default {RECONCILE_PERIOD:g}s)",
     )
     own.add_argument(
         "--burst-interval",
         type=_interval,
         default=INTERVAL,
         metavar="VALUE",
-        help=f"while more than {BUSY} pods a second are tried, deal with what comes in only this often and with all of "
-        f"it in one go, for up to half the CPU; more often where {ROUND} pods come in less time; at most "
-        f"{_milliseconds(LONGEST)}, 0 to deal with each at once (default {_milliseconds(INTERVAL)})",
+        help=f"above {BUSY} attempts a second, process updates in batches at this interval, which saves up to half "
+        f"the CPU; a batch starts sooner once {ROUND} pods arrive; at most {_milliseconds(LONGEST)}, "
+        f"0 disables batching (default {_milliseconds(INTERVAL)})",
     )
     own.add_argument(
         "--burst-event-delay",
         type=_delay,
         default=EVENT_DELAY,
         metavar="VALUE",
-        help=f"while more than {BUSY} pods a second are tried, let their events wait for up to this long, as the API "
-        f"server binds more pods meanwhile; 0 to write each at once (default {EVENT_DELAY:g}s)",
+        help=f"above {BUSY} attempts a second, delay Events by up to this long so that the API server can bind "
+        f"more pods; 0 writes them immediately (default {EVENT_DELAY:g}s)",
     )
     own.add_argument(
         "--scheduler-profiles",
@@ -136,11 +156,12 @@ def add_parser(subparsers: SubParsers) -> None:
         help="let SchedulerProfile resources change weights and plugins of the profiles while the scheduler runs "
         "(default false; needs its CRD, which the chart has)",
     )
+    add_volcano_flags(parser)
     add_scheduler_flags(parser)
 
 
 def main(namespace: argparse.Namespace) -> int:
-    """Run the scheduler until it is told to stop."""
+    """Run the scheduler until it is stopped."""
     from scheduler.cli import logs
 
     try:
@@ -148,18 +169,18 @@ def main(namespace: argparse.Namespace) -> int:
         if settings.options.write_config_to:
             _write_config(settings)
             return OK
-    except (ValueError, OSError) as problem:
-        return complain(problem)
+    except (ValueError, OSError) as exc:
+        return complain(exc)
     logs.set_up(style=settings.options.logging_format, verbosity=settings.options.v)
-    from scheduler.app.problems import SettingsError, StartError
     from scheduler.app.process import run_process
+    from scheduler.assembly.errors import SettingsError, StartError
 
     try:
         return run_process(settings)
-    except SettingsError as problem:
-        return complain(problem)
-    except StartError as problem:
-        return complain(problem, code=FAILED)
+    except SettingsError as exc:
+        return complain(exc)
+    except StartError as exc:
+        return complain(exc, code=FAILED)
     finally:
         logs.flush()
 
@@ -168,24 +189,30 @@ def _settings(namespace: argparse.Namespace) -> Settings:
     """Everything that was asked for, read and checked. Raises ValueError (of many kinds) and OSError."""
     from msgspec.structs import replace
 
-    from scheduler.app.settings import read_settings
+    from scheduler.assembly.settings import read_settings
+    from scheduler.assembly.volcano_settings import read_volcano_settings
 
     if namespace.annotate_decisions and not (namespace.record_decisions and namespace.record_decisions_bytes):
         none = "--record-decisions" if not namespace.record_decisions else "--record-decisions-bytes"
         raise ValueError(
-            f"--annotate-decisions writes what is recorded, and {none}=0 records nothing: give one of them only"
+            f"--annotate-decisions writes what is recorded, and {none}=0 records nothing: set only one of them"
         )
     settings = read_settings(namespace)
+    volcano = read_volcano_settings(namespace, settings.config)
     ignored = [f"{flag} has no effect, as --config is given" for flag in settings.options.ignored]
     return replace(
         settings,
-        warnings=(*settings.warnings, *ignored, *ineffective(namespace)),
+        warnings=(*settings.warnings, *ignored, *ineffective(namespace), *(volcano.conf.warnings if volcano else ())),
+        volcano=volcano,
+        context=namespace.context,
         self_check=_self_check(namespace.self_check),
         random_seed=namespace.random_seed,
         records=namespace.record_decisions,
         record_bytes=namespace.record_decisions_bytes,
         annotate=namespace.annotate_decisions,
         grace=namespace.shutdown_grace_period,
+        stall_timeout=namespace.stall_timeout,
+        reconcile_period=namespace.cache_reconcile_period,
         burst_interval=namespace.burst_interval,
         burst_event_delay=namespace.burst_event_delay,
         scheduler_profiles=namespace.scheduler_profiles,
@@ -196,8 +223,8 @@ def _size(text: str) -> int:
     """Bytes, as a quantity. Raises argparse.ArgumentTypeError."""
     try:
         size = quantity.value(text)
-    except ValueError as problem:
-        raise argparse.ArgumentTypeError(f"invalid size {text!r}: {problem}") from problem
+    except ValueError as exc:
+        raise argparse.ArgumentTypeError(f"invalid size {text!r}: {exc}") from exc
     if size < 0:
         raise argparse.ArgumentTypeError(f"invalid size {text!r}: it is negative")
     return size

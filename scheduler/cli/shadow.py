@@ -1,4 +1,4 @@
-"""`berth shadow`: take another scheduler's decisions once more, at the same state, and say how far they agree."""
+"""`berth shadow`: recomputes another scheduler's decisions on the same state and reports the agreement."""
 
 from __future__ import annotations
 
@@ -7,36 +7,36 @@ import asyncio
 import sys
 from typing import TYPE_CHECKING, Any, Final
 
+from scheduler.cli.errors import FAILED, OK, complain, warn
 from scheduler.cli.parsers import add_command, whole
-from scheduler.cli.problems import FAILED, OK, complain, warn
 from scheduler.config.flags import seconds
+from scheduler.escaping import unwrapped
 
 if TYPE_CHECKING:
-    from scheduler.app.observing.report import Observation, Report, Tally
-    from scheduler.app.observing.service import ShadowService
-    from scheduler.app.settings import Settings
+    from scheduler.assembly.settings import Settings
     from scheduler.cli.parsers import SubParsers
     from scheduler.config.types import KubeSchedulerConfiguration
+    from scheduler.shadow.report import Observation, Report, Tally
+    from scheduler.shadow.service import ShadowService
 
 _DESCRIPTION = """\
-Watch what another scheduler decides, take each decision once more at the same state of the cluster, with every node
-scored, and report how far both agree. Nothing is written to the cluster: the right to list and watch is enough.
+Watch another scheduler, recompute each of its decisions on the same cluster state with every node
+scored, and report how often the two agree. Nothing is written to the cluster: list and watch permissions suffice.
 
-A decision agrees if the node that was chosen is among Berth's best (kube-scheduler draws among equals), or if no
-node fits for either. What does not is looked at closer: the other scheduler counts its pods before anybody sees them
-bound (OtherOrder: it agrees once binds that crossed on their way are counted in another order), and it looks at a
-sample of the nodes only (Sampled: it agrees for such a sample). What is left is Different, and the plugins behind it
-are named."""
+A decision agrees exactly if the chosen node is among Berth's best (kube-scheduler breaks ties at random), or if no
+node fits for either. Only these count for the headline and for --fail-below. The others are OtherOrder (it agrees once
+overlapping binds are counted in queue order), Sampled (it agrees for a sample of the nodes such as kube-scheduler
+scores) or Different, with the plugins that cause the difference."""
 
 _EPILOG = """\
 examples:
   berth shadow                                      kube-scheduler's own pods, until Ctrl-C
-  berth shadow --config kube-scheduler.yaml         ... by the configuration that it runs with
-  berth shadow --decisions 1000 --fail-below 99     for a pipeline: exit code 1 if less than 99 % agree
-  berth shadow --for 1h -o jsonl > decisions.jsonl  each decision a line, the report last
+  berth shadow --config kube-scheduler.yaml         ... using its configuration
+  berth shadow --decisions 1000 --fail-below 90     for a pipeline: exit code 1 if less than 90 % agree exactly
+  berth shadow --for 1h -o jsonl > decisions.jsonl  one line per decision, then the report
   berth shadow --secure-port 10260                  with berth_observed_* on /metrics
 
-Exit codes: 0 done (also by Ctrl-C), 1 failed or less agreement than asked for, 2 bad input.
+Exit codes: 0 done (also by Ctrl-C), 1 failed, no decision seen or below --fail-below, 2 bad input.
 
 documentation: docs/shadow.md
 """
@@ -59,58 +59,73 @@ def add_parser(subparsers: SubParsers) -> None:
         action="append",
         default=[],
         metavar="NAME",
-        help=f"whose pods to watch (may be repeated; default: --config's profiles, else {_DEFAULT})",
+        help=f"scheduler to observe (may be repeated; default: the profiles of --config, or {_DEFAULT})",
     )
-    parser.add_argument("--config", default="", metavar="FILE", help="the KubeSchedulerConfiguration that it runs with")
+    parser.add_argument("--config", default="", metavar="FILE", help="the observed scheduler's configuration")
     parser.add_argument(
-        "--feature-gates", action="append", default=[], metavar="A=true,B=false", help="as kube-scheduler's"
+        "--feature-gates", action="append", default=[], metavar="A=true,B=false", help="as in kube-scheduler"
     )
-    parser.add_argument("--kubeconfig", default=None, metavar="FILE", help="the cluster ($KUBECONFIG otherwise)")
-    parser.add_argument("--context", default="", metavar="NAME", help="context of the kubeconfig")
+    parser.add_argument("--kubeconfig", default=None, metavar="FILE", help="kubeconfig file (default: $KUBECONFIG)")
+    parser.add_argument("--context", default="", metavar="NAME", help="kubeconfig context")
     parser.add_argument(
-        "--decisions", type=whole(least=1), default=None, metavar="N", help="end after so many decisions"
+        "--decisions", type=whole(least=1), default=None, metavar="N", help="stop after this many decisions"
     )
-    parser.add_argument("--for", type=seconds, default=None, dest="span", metavar="TIME", help="end after, say, 10m")
     parser.add_argument(
-        "--fail-below", type=_percentage, default=None, metavar="PERCENT", help="exit code 1 if less than this agrees"
+        "--for", type=seconds, default=None, dest="span", metavar="TIME", help="stop after a duration such as 10m"
+    )
+    parser.add_argument(
+        "--fail-below",
+        type=_percentage,
+        default=None,
+        metavar="PERCENT",
+        help="exit with 1 if exact agreement is lower",
     )
     parser.add_argument(
         "-o",
         "--output",
         default="table",
         choices=("table", "json", "jsonl"),
-        help="table (default), json, or jsonl: a line for each decision as it comes, and the report last",
+        help="table (default), json, or jsonl (one line per decision, then the report)",
     )
     serving = parser.add_argument_group("serving /metrics, with the access control of `berth run`")
-    serving.add_argument("--secure-port", type=int, default=0, metavar="PORT", help="0, the default, serves nothing")
+    serving.add_argument("--secure-port", type=int, default=0, metavar="PORT", help="HTTPS port (default 0: disabled)")
     serving.add_argument("--bind-address", default="0.0.0.0", metavar="IP", help="default 0.0.0.0")
-    serving.add_argument("--authentication-kubeconfig", default="", metavar="FILE", help="as kube-scheduler's")
-    serving.add_argument("--authorization-kubeconfig", default="", metavar="FILE", help="as kube-scheduler's")
+    serving.add_argument("--authentication-kubeconfig", default="", metavar="FILE", help="as in kube-scheduler")
+    serving.add_argument("--authorization-kubeconfig", default="", metavar="FILE", help="as in kube-scheduler")
 
 
 def main(namespace: argparse.Namespace) -> int:
     """Observe until enough was seen; the exit code."""
-    from scheduler.app.problems import SettingsError, StartError
+    from scheduler.assembly.errors import SettingsError, StartError
     from scheduler.cli import logs
     from scheduler.client.supervise import TaskDiedError
 
     try:
         settings = _settings(namespace)
-    except (ValueError, OSError, SettingsError) as problem:
-        return complain(problem)
+    except (ValueError, OSError, SettingsError) as exc:
+        return complain(exc)
     logs.set_up(style="text", verbosity=0)
     try:
         report = asyncio.run(_observe(namespace, settings))
-    except SettingsError as problem:
-        return complain(problem)
-    except (StartError, TaskDiedError) as problem:
-        return complain(problem, code=FAILED)
+    except SettingsError as exc:
+        return complain(exc)
+    except (StartError, TaskDiedError) as exc:
+        return complain(exc, code=FAILED)
     finally:
         logs.flush()
     _print(namespace.output, report)
-    wanted = namespace.fail_below
-    if wanted is not None and report.agreement * 100 < wanted:
-        return complain(f"{report.agreement:.2%} agree, less than {wanted:g} %", code=FAILED)
+    return _exit_code(report, namespace.fail_below)
+
+
+def _exit_code(report: Report, fail_below: float | None) -> int:
+    from scheduler.shadow.report import Outcome
+
+    if not report.observed:
+        names = ", ".join(report.schedulers)
+        return complain(f"no decision of {names} was compared: check --scheduler-name, or observe longer", code=FAILED)
+    percent = 100 * report.outcomes[Outcome.AGREED] / report.observed
+    if fail_below is not None and percent < fail_below:
+        return complain(f"{percent:.2f}% agree, less than {fail_below:g} %", code=FAILED)
     return OK
 
 
@@ -118,8 +133,8 @@ def _settings(namespace: argparse.Namespace) -> Settings:
     """What to observe by, read and checked. Raises SettingsError, ValueError (of many kinds) and OSError."""
     from msgspec.structs import replace
 
-    from scheduler.app.observing.service import default_profiles, observed_config
-    from scheduler.app.settings import read_settings
+    from scheduler.assembly.settings import read_settings
+    from scheduler.shadow.service import default_profiles, observed_config
 
     names = list(dict.fromkeys(namespace.scheduler_name))
 
@@ -136,8 +151,8 @@ def _settings(namespace: argparse.Namespace) -> Settings:
 
 
 async def _observe(namespace: argparse.Namespace, settings: Settings) -> Report:
-    from scheduler.app.observing.service import Extent, ShadowService
     from scheduler.app.process import StopSignals
+    from scheduler.shadow.service import Extent, ShadowService
 
     extent = Extent(namespace.decisions, namespace.span)
     arguments: dict[str, Any] = {"context": namespace.context, "extent": extent}
@@ -152,7 +167,7 @@ async def _observe(namespace: argparse.Namespace, settings: Settings) -> Report:
         return await run(ShadowService(settings, **arguments))
     from rich.console import Console
 
-    console = Console(stderr=True)
+    console = Console(file=unwrapped(sys.stderr))
     with console.status("reading the cluster") as status:
 
         def show(tally: Tally, waiting: int) -> None:
@@ -174,8 +189,8 @@ def _print(output: str, report: Report) -> None:
     import msgspec
 
     if output == "table":
-        from scheduler.app.observing.text import report_parts
-        from scheduler.explain.grid import show
+        from scheduler.explain.text.grid import show
+        from scheduler.shadow.text import report_parts
 
         show(sys.stdout, report_parts(report, limit=_SHOWN))
         return
@@ -192,5 +207,5 @@ def _percentage(text: str) -> float:
     except ValueError:
         value = -1.0
     if not 0 <= value <= 100:
-        raise argparse.ArgumentTypeError(f"{text!r} is no number from 0 to 100")
+        raise argparse.ArgumentTypeError(f"{text!r} is not a number from 0 to 100")
     return value

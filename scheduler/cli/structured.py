@@ -1,12 +1,16 @@
-"""Values printed as JSON or YAML."""
+"""Prints values as JSON or YAML."""
 
 from __future__ import annotations
 
+import sys
 from typing import Any
 
 import msgspec
 import yaml
 
+from scheduler.escaping import document_encoding, escape_text
+
+_LOADER: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 _DUMPER: Any = getattr(yaml, "CSafeDumper", yaml.SafeDumper)
 
 
@@ -20,11 +24,25 @@ class _Dumper(_DUMPER):  # type: ignore[misc]  # the quick dumper where PyYAML h
 
 def as_json(value: Any) -> str:
     """A struct, or plain values, as JSON with a newline at the end."""
-    return msgspec.json.format(msgspec.json.encode(value), indent=2).decode() + "\n"
+    return printable_json(msgspec.json.format(msgspec.json.encode(value), indent=2).decode() + "\n")
 
 
 def as_yaml(value: Any) -> str:
     """The same as YAML."""
     plain = msgspec.to_builtins(value)
     text: str = yaml.dump(plain, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=2**20)
-    return text
+    return printable_yaml(text)
+
+
+def printable_json(text: str) -> str:
+    """Return JSON of the same value that standard output can carry unchanged."""
+    return escape_text(text, document_encoding(sys.stdout))
+
+
+def printable_yaml(text: str) -> str:
+    """Return YAML of the same value that standard output can carry unchanged."""
+    if escape_text(text, document_encoding(sys.stdout)) == text:
+        return text
+    # YAML allows escapes only in double quotes, so the emitter has to add them.
+    escaped: str = yaml.emit(yaml.parse(text, Loader=_LOADER), Dumper=_Dumper, allow_unicode=False, width=2**20)
+    return escaped

@@ -1,4 +1,4 @@
-"""`berth version`: what is installed."""
+"""`berth version`: prints version and build information."""
 
 from __future__ import annotations
 
@@ -7,8 +7,8 @@ import platform
 from importlib.util import find_spec
 from typing import TYPE_CHECKING
 
+from scheduler.cli.errors import OK
 from scheduler.cli.parsers import add_command
-from scheduler.cli.problems import OK
 from scheduler.version import KUBERNETES_VERSION, __version__
 
 if TYPE_CHECKING:
@@ -24,8 +24,8 @@ def add_parser(subparsers: SubParsers) -> None:
         "version",
         help="print the version",
         description=(
-            "Print Berth's version, the kube-scheduler whose decisions it takes, and whether it was built with its "
-            "compiled kernels. Without these it decides the same, and takes longer where many templates take turns."
+            "Print Berth's version, the kube-scheduler version it matches, and whether its kernels are\n"
+            "compiled. The Python fallback makes the same decisions, but is slower with many pod templates."
         ),
     )
     parser.add_argument("-o", "--output", choices=("text", "json"), default="text", help="format (default text)")

@@ -1,1 +1,1 @@
-"""Transport: connections, watches, writes and leases, and an in-process cluster in their place."""
+"""The API server client (connections, watches, writes and leases) and an in-memory replacement for it."""

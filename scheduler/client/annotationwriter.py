@@ -1,4 +1,4 @@
-"""Writes a pod's annotations, after everything else."""
+"""Writes pod annotations at the lowest write priority."""
 
 from __future__ import annotations
 
@@ -7,30 +7,22 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from scheduler.client.errors import ApiError
-from scheduler.client.http import MERGE_PATCH
 from scheduler.client.kinds import PODS
+from scheduler.client.readback import read_pod
 from scheduler.client.slots import Rank
+from scheduler.client.transport.session import MERGE_PATCH
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
-    from scheduler.client.http import Session
     from scheduler.client.slots import Slots
+    from scheduler.client.transport.session import Session
 
 __all__ = ["AnnotationWriter"]
 
 
-class _Metadata(msgspec.Struct):
-    uid: str = ""
-    annotations: dict[str, str] | None = None
-
-
-class _Pod(msgspec.Struct):
-    metadata: _Metadata
-
-
 class AnnotationWriter:
-    """Patches annotations of pods by what they have. ``within`` is in seconds."""
+    """Reads a pod's annotations and patches them. ``within`` is the request timeout in seconds."""
 
     def __init__(self, session: Session, slots: Slots, *, within: float) -> None:
         self._session = session
@@ -40,25 +32,24 @@ class AnnotationWriter:
     async def annotate_pod(
         self, namespace: str, name: str, uid: str, change: Callable[[Mapping[str, str]], Mapping[str, str | None]]
     ) -> bool:
-        """Change the annotations of a pod, bound or not; whether anything was written.
+        """Update the annotations of a bound or unbound pod, and return whether a patch was written.
 
-        ``change`` leads from those that the pod has to those to set (None for one to remove); it must be quick.
-        False if ``change`` has nothing to write, and if the pod is gone or was replaced. It is not tried again. Raises
-        ApiError or TransportError.
+        ``change`` maps the current annotations to those to set, where None removes one; it must be fast. The result is
+        False if ``change`` returns no annotations, or if the pod was deleted or replaced. Failures are not retried.
+        Raises ApiError or TransportError.
         """
         path = PODS.path(namespace, name)
         try:
             async with self._slots.slot(Rank.EVENT):
-                answer = await self._session.request("GET", path, within=self._within)
-            metadata = msgspec.json.decode(answer, type=_Pod).metadata
+                metadata = (await read_pod(self._session, namespace, name, within=self._within)).metadata
             changed = change(metadata.annotations or {}) if metadata.uid == uid else {}
             if not changed:
                 return False
             body = msgspec.json.encode({"metadata": {"uid": uid, "annotations": changed}})
             async with self._slots.slot(Rank.EVENT):
                 await self._session.request("PATCH", path, body=body, content_type=MERGE_PATCH, within=self._within)
-        except ApiError as error:
-            if error.is_not_found or error.is_replaced:
+        except ApiError as exc:
+            if exc.is_not_found or exc.is_replaced:
                 return False
             raise
         return True

@@ -1,4 +1,4 @@
-"""Growing, jittered delays between attempts."""
+"""Exponential backoff with jitter."""
 
 from __future__ import annotations
 
@@ -24,15 +24,15 @@ class Backoff:
 
     @property
     def failures(self) -> int:
-        """How many delays were asked for since the last reset."""
+        """The number of calls to ``next`` since the last reset."""
         return self._failures
 
     def reset(self) -> None:
-        """Something worked: begin again with the shortest delay."""
+        """Restart from the shortest delay."""
         self._failures = 0
 
     def next(self) -> float:
-        """The seconds to wait before the next attempt; never more than ``cap``."""
+        """Return the seconds to wait before the next attempt, at most ``cap``."""
         delay = min(self._cap, self._base * 2.0 ** min(self._failures, 32))
         self._failures += 1
         return min(self._cap, delay * (1.0 + self._jitter * self._rng.random()))

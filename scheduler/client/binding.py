@@ -1,8 +1,9 @@
-"""Binding one pod, to a certain end: a bind whose answer was lost is resolved by reading the pod."""
+"""Binds pods. If a response is lost, the pod is read back to determine the outcome."""
 
 from __future__ import annotations
 
 import asyncio
+import itertools
 import logging
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
@@ -15,29 +16,35 @@ from scheduler.client.errors import (
     BindConflictError,
     BindTimeoutError,
     ConnectError,
+    NotLeadingError,
     PodGoneError,
     TransportError,
 )
 from scheduler.client.kinds import PODS
+from scheduler.client.readback import read_pod
 
 if TYPE_CHECKING:
     import random
-    from collections.abc import Awaitable, Callable
+    from collections.abc import Callable
 
-    from scheduler.client.answers import Answer
-    from scheduler.client.http import Session
+    from scheduler.client.transport.http1 import HttpResponse
+    from scheduler.client.transport.session import Session
 
 __all__ = ["BindSettings", "Binder", "binding_body"]
 
 log = logging.getLogger(__name__)
 
-_REFUSED = 400
-_FAILED = 500
+_REDIRECT = 300
+_CLIENT_ERROR = 400
+_SERVER_ERROR = 500
 
 
 @dataclass(frozen=True, slots=True)
 class BindSettings:
-    """Seconds for a request and for a whole bind; how often a bind is sent (as by kube-scheduler); delays between."""
+    """Timeouts and retries of a bind, in seconds.
+
+    ``deadline`` covers all attempts. The default for ``attempts`` is kube-scheduler's.
+    """
 
     request_timeout: float = 30.0
     deadline: float = 120.0
@@ -46,31 +53,15 @@ class BindSettings:
     backoff_cap: float = 5.0
 
 
-class _Meta(msgspec.Struct, rename="camel"):
-    uid: str | None = ""
-
-
-class _Spec(msgspec.Struct, rename="camel"):
-    node_name: str | None = ""
-
-
-class _Pod(msgspec.Struct):
-    metadata: _Meta
-    spec: _Spec = msgspec.field(default_factory=_Spec)
-
-
-_pods = msgspec.json.Decoder(_Pod)
-
-
 def binding_body(namespace: str, name: str, uid: str, node: str) -> bytes:
-    """The Binding object. Its uid is a precondition: no other pod of the name is bound by mistake."""
+    """Encode a Binding. Its UID is a precondition, so it cannot bind another pod of the same name."""
     meta = {"name": name, "namespace": namespace, "uid": uid}
     target = {"kind": "Node", "name": node}
     return msgspec.json.encode({"apiVersion": "v1", "kind": "Binding", "metadata": meta, "target": target})
 
 
 class Binder:
-    """Sends binds and finds out what became of them. Holds no state between binds."""
+    """Sends bind requests and determines their outcome. Holds no state between binds."""
 
     def __init__(
         self, session: Session, settings: BindSettings | None = None, *, rng: random.Random | None = None
@@ -80,77 +71,97 @@ class Binder:
         self._rng = rng
 
     def begin(self, namespace: str, name: str, uid: str, node: str, told: Callable[[bool | None], None]) -> bool:
-        """Send a bind once, if nothing has to be waited for; else False.
+        """Send one bind request without waiting. Return False if it cannot be sent immediately.
 
-        ``told`` hears whether it has worked, None where that is unknown. ``bind`` goes on from there.
+        ``told`` is called with True on success, False on rejection and None if the outcome is unknown. Call ``bind`` to
+        continue in the last two cases.
         """
 
-        def heard(answer: Answer | None) -> None:
-            told(None if answer is None or answer.status >= _FAILED else answer.status < _REFUSED)
+        def on_response(response: HttpResponse | None) -> None:
+            if response is not None and response.status < _REDIRECT and _is_object(response.body):
+                told(True)
+            else:
+                told(False if response is not None and _CLIENT_ERROR <= response.status < _SERVER_ERROR else None)
 
         path = PODS.path(namespace, name, "binding")
         body = binding_body(namespace, name, uid, node)
-        return self._session.begin("POST", path, body=body, heard=heard, within=self._settings.request_timeout)
+        return self._session.begin("POST", path, body=body, heard=on_response, within=self._settings.request_timeout)
 
     async def bind(self, namespace: str, name: str, uid: str, node: str, *, lost: bool = False) -> None:
-        """Return when the pod is bound to ``node``; see ``interface.Writer.bind`` for the errors. ``lost``: whether an
-        earlier bind may have worked.
+        """Return once the pod is bound to ``node``; see ``interface.Writer.bind`` for the errors.
 
-        While it is unknown whether the pod is bound (no request gets an answer) the call goes on, beyond the
-        deadline if need be: giving up then would free room on a node that the pod may occupy.
+        Set ``lost`` if an earlier attempt may have succeeded. While the outcome is unknown, the call continues even
+        past the deadline, because failing would free resources that the pod may occupy. For the same reason it does not
+        fail while an attempt may still be running in the server.
         """
         settings = self._settings
         clock = asyncio.get_running_loop().time
         deadline = clock() + settings.deadline
-        backoff: Backoff | None = None
+        backoff = Backoff(settings.backoff_base, settings.backoff_cap, rng=self._rng)
         body = binding_body(namespace, name, uid, node)
-        for attempt in range(1, settings.attempts + 1):
-            try:
-                await self._send(namespace, name, body)
+        may_land_until = clock() + settings.request_timeout if lost else float("-inf")
+        for attempt in itertools.count(1):
+            error = await self._send(namespace, name, body)
+            if error is None:
                 return
-            except ConnectError as error:
-                problem: Exception = error
-            except TransportError as error:
-                problem, lost = error, True
-            except ApiError as error:
-                if not (error.outcome_unknown or (lost and error.is_conflict)):
-                    raise _refusal(error) from error
-                problem, lost = error, lost or error.outcome_unknown
-            if backoff is None:
-                backoff = Backoff(settings.backoff_base, settings.backoff_cap, rng=self._rng)
-            log.info("bind of %s/%s to %s, attempt %d: %s", namespace, name, node, attempt, problem)
+            log.info("bind of %s/%s to %s, attempt %d: %s", namespace, name, node, attempt, error)
+            if _may_be_running(error):
+                lost, may_land_until = True, clock() + settings.request_timeout
+            rejected = False
+            if isinstance(error, ApiError):
+                lost = lost or error.outcome_unknown
+                rejected = not (error.outcome_unknown or (lost and error.is_conflict))
+            if rejected or attempt >= settings.attempts or clock() >= deadline:
+                break
             if lost and await self._is_bound(namespace, name, uid, node, backoff):
                 return
-            if attempt < settings.attempts and clock() < deadline:
-                await asyncio.sleep(backoff.next())
-                continue
-            if isinstance(problem, ApiError):
-                raise problem
-            raise BindTimeoutError(f"pod {namespace}/{name} is not bound after {attempt} attempts: {problem}")
+            await asyncio.sleep(backoff.next())
+        if lost and await self._lands_by(may_land_until, namespace, name, uid, node, backoff):
+            return
+        if isinstance(error, ApiError):
+            raise _bind_error(error)
+        raise BindTimeoutError(f"pod {namespace}/{name} is not bound after {attempt} attempts: {error}")
 
-    def _send(self, namespace: str, name: str, body: bytes) -> Awaitable[bytes]:
+    async def _send(self, namespace: str, name: str, body: bytes) -> ApiError | TransportError | None:
+        """Send the bind once. Return its error, or None if the pod is bound. Raises NotLeadingError."""
         path = PODS.path(namespace, name, "binding")
-        return self._session.request("POST", path, body=body, within=self._settings.request_timeout)
+        try:
+            response = await self._session.request("POST", path, body=body, within=self._settings.request_timeout)
+        except NotLeadingError:
+            raise
+        except (ApiError, TransportError) as exc:
+            return exc
+        return None if _is_object(response) else TransportError("the response is not from an API server")
+
+    async def _lands_by(self, when: float, namespace: str, name: str, uid: str, node: str, backoff: Backoff) -> bool:
+        """Poll the pod until it is bound to ``node``. Return False if it is still unbound after ``when``."""
+        while True:
+            left = when - asyncio.get_running_loop().time()
+            if await self._is_bound(namespace, name, uid, node, backoff):
+                return True
+            if left <= 0:
+                return False
+            await asyncio.sleep(min(left, backoff.next()))
 
     async def _is_bound(self, namespace: str, name: str, uid: str, node: str, backoff: Backoff) -> bool:
-        """Read the pod until an answer comes: True if it is bound to ``node``, False if it is unbound."""
+        """Return True if the pod is bound to ``node`` and False if it is unbound, retrying the read indefinitely.
+
+        Raises PodGoneError, or BindConflictError if the pod is bound to another node.
+        """
         while True:
             try:
-                body = await self._session.request(
-                    "GET", PODS.path(namespace, name), within=self._settings.request_timeout
-                )
-                pod = _pods.decode(body)
+                pod = await read_pod(self._session, namespace, name, within=self._settings.request_timeout)
                 break
-            except ApiError as error:
-                if error.is_not_found:
-                    raise PodGoneError(f'pods "{name}" not found') from error
-                problem: Exception = error
-            except (TransportError, msgspec.MsgspecError) as error:
-                problem = error
-            log.warning("pod %s/%s may be bound to %s, reading it failed: %s", namespace, name, node, problem)
+            except ApiError as exc:
+                if exc.reason == "NotFound":  # A 404 page from a proxy says nothing about the pod.
+                    raise PodGoneError(f'pods "{name}" not found') from exc
+                error: Exception = exc
+            except TransportError as exc:
+                error = exc
+            log.warning("pod %s/%s may be bound to %s, reading it failed: %s", namespace, name, node, error)
             await asyncio.sleep(backoff.next())
         if pod.metadata.uid != uid:
-            raise PodGoneError(f"pod {namespace}/{name} was replaced by another of its name")
+            raise PodGoneError(f"pod {namespace}/{name} was replaced by another pod with the same name")
         if not pod.spec.node_name:
             return False
         if pod.spec.node_name != node:
@@ -158,8 +169,18 @@ class Binder:
         return True
 
 
-def _refusal(error: ApiError) -> Exception:
-    """The API server's definite refusal of a bind, as the error that callers tell apart."""
+def _is_object(body: bytes) -> bool:
+    """Return whether a response looks like a JSON object. A proxy's login page comes with status 200, too."""
+    return body.lstrip().startswith(b"{")
+
+
+def _may_be_running(error: ApiError | TransportError) -> bool:
+    """Return whether the server may still be working on a failed request. After a 500 its handler has returned."""
+    return error.status > _SERVER_ERROR if isinstance(error, ApiError) else not isinstance(error, ConnectError)
+
+
+def _bind_error(error: ApiError) -> Exception:
+    """Convert the API server's rejection of a bind to the matching BindError, if there is one."""
     if error.is_not_found or error.is_replaced:
         return PodGoneError(str(error))
     return BindConflictError(str(error)) if error.is_conflict else error

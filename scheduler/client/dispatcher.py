@@ -1,4 +1,4 @@
-"""The one place that writes to the API server: binds before everything else, each pod's writes in order."""
+"""Dispatches the scheduler's API writes. Binds have priority, and each pod's writes stay in order."""
 
 from __future__ import annotations
 
@@ -18,24 +18,26 @@ from scheduler.client.kinds import PODS
 from scheduler.client.slots import Rank, Slots
 from scheduler.client.status import StatusPatch
 from scheduler.client.statuswriter import StatusWriter
+from scheduler.client.transport.session import JSON, MERGE_PATCH
 from scheduler.client.volumewriter import VolumeWriter
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Mapping, Sequence
+    from collections.abc import Awaitable, Callable, Mapping, Sequence
 
     from scheduler.api.objects import PersistentVolume, PersistentVolumeClaim, PodCondition
-    from scheduler.client.http import Session
     from scheduler.client.interface import Event
+    from scheduler.client.objectwriter import Manifest, ObjectRequest
+    from scheduler.client.transport.session import Session
 
 __all__ = ["Dispatcher", "WriteSettings"]
 
 
 @dataclass(frozen=True, slots=True)
 class WriteSettings:
-    """Requests in flight, slots kept free for binds, seconds for a request, attempts, delays between them.
+    """Concurrency limits, timeouts and retries of API writes. Times are in seconds.
 
-    Binds leave some thirty at a time in a burst (`app.pacing`), and are found answered one or two rounds later. The API
-    server takes 200 changes at a time unless told otherwise.
+    In a burst, binds are sent in batches of about 30 (`app.pacing`), and their responses are read one or two batches
+    later. By default the API server allows 200 mutating requests in flight.
     """
 
     concurrency: int = 192
@@ -49,11 +51,11 @@ class WriteSettings:
 
 
 class Dispatcher(Writer):
-    """The write side of a real cluster (``interface.Writer``).
+    """The ``interface.Writer`` for a real cluster.
 
-    Events and annotations go over ``event_session`` where one is given, so that they have a rate limit of their own,
-    as kube-scheduler's events have. ``on_event_dropped`` is called for each event that was not written, and
-    ``on_event_sent`` for most of the others.
+    Events and annotations use ``event_session``, if given, so that they have a separate rate limit like
+    kube-scheduler's events. ``on_event_dropped`` is called for each event that is not written, and ``on_event_sent``
+    for each event that is sent without a task. See ``StatusWriter`` for ``unbound_version``.
     """
 
     def __init__(
@@ -65,6 +67,7 @@ class Dispatcher(Writer):
         on_event_dropped: Callable[[], None] | None = None,
         on_event_sent: Callable[[], None] = lambda: None,
         rng: random.Random | None = None,
+        unbound_version: Callable[[str], str] | None = None,
     ) -> None:
         self._session = session
         self._settings = settings or WriteSettings()
@@ -90,14 +93,15 @@ class Dispatcher(Writer):
             attempts=self._settings.attempts,
             backoff=(self._settings.backoff_base, self._settings.backoff_cap),
             rng=self._rng,
+            unbound_version=unbound_version,
         )
         self._calls = _Calls()
-        self._doubtful: set[str] = set()
-        """Pods that may be bound, though the API server has not said so."""
+        self._unconfirmed: set[str] = set()
+        """UIDs of the pods whose bind has an unknown outcome."""
 
     @property
     def events_dropped(self) -> int:
-        """Events that were not written."""
+        """The number of events that were not written."""
         return self._events.dropped
 
     def bind_soon(self, namespace: str, name: str, uid: str, node: str, told: Callable[[bool], None]) -> bool:
@@ -105,14 +109,14 @@ class Dispatcher(Writer):
         if self._statuses.sending(uid) or not self._slots.take(Rank.BIND):
             return False
 
-        def answered(bound: bool | None) -> None:
+        def on_result(bound: bool | None) -> None:
             self._slots.release()
             self._calls.__exit__()
             if bound is None:
-                self._doubtful.add(uid)
+                self._unconfirmed.add(uid)
             told(bound is True)
 
-        if not self._binder.begin(namespace, name, uid, node, answered):
+        if not self._binder.begin(namespace, name, uid, node, on_result):
             self._slots.release()
             return False
         self._statuses.bind_begins(uid)
@@ -121,19 +125,19 @@ class Dispatcher(Writer):
 
     async def bind(self, namespace: str, name: str, uid: str, node: str) -> None:
         """Bind a pod; see ``interface.Writer.bind``."""
-        lost = uid in self._doubtful
-        self._doubtful.discard(uid)
+        lost = uid in self._unconfirmed
+        self._unconfirmed.discard(uid)
         self._statuses.bind_begins(uid)
         sent = False
         with self._calls:
             try:
-                # A patch that is under way could reach the pod after the bind, and say that it is unscheduled.
-                await self._statuses.answered(uid)
+                # A patch in flight could arrive after the bind and mark the pod as unscheduled.
+                await self._statuses.wait_for_response(uid)
                 async with self._slots.slot(Rank.BIND):
                     sent = True
                     await self._binder.bind(namespace, name, uid, node, lost=lost)
-            except BaseException as error:
-                if not sent or isinstance(error, BindError | ApiError):
+            except BaseException as exc:
+                if not sent or isinstance(exc, BindError | ApiError):
                     self._statuses.bind_failed(uid)
                 raise
 
@@ -150,7 +154,7 @@ class Dispatcher(Writer):
         self._statuses.patch(StatusPatch.of(namespace, name, uid, conditions, nominated_node_name))
 
     def pending_status(self, uid: str) -> StatusPatch | None:
-        """What a pod's patches set together; see ``interface.Writer.pending_status``."""
+        """Return a pod's merged pending patches; see ``interface.Writer.pending_status``."""
         return self._statuses.pending(uid)
 
     async def status_written(self, uid: str) -> None:
@@ -162,28 +166,43 @@ class Dispatcher(Writer):
     ) -> bool:
         """Set a pod's condition; see ``interface.Writer.set_pod_condition``."""
         body = StatusPatch.of(namespace, name, uid, [condition], None).body(present)
-        return await self._unless_gone(self._statuses.repeat(PODS.path(namespace, name, "status"), body))
+        return await self._unless_gone(lambda: self._statuses.repeat(PODS.path(namespace, name, "status"), body))
 
     async def delete_pod(self, namespace: str, name: str, uid: str) -> bool:
         """Delete a pod; see ``interface.Writer.delete_pod``."""
         body = msgspec.json.encode({"apiVersion": "v1", "kind": "DeleteOptions", "preconditions": {"uid": uid}})
         within = self._settings.request_timeout
-        # Once only, as by kube-scheduler: where it fails, the pod that wanted the room looks again.
+        # No retry, as in kube-scheduler: after a failure, the preemptor gets another scheduling attempt.
         return await self._unless_gone(
-            self._session.request("DELETE", PODS.path(namespace, name), body=body, within=within)
+            lambda: self._session.request("DELETE", PODS.path(namespace, name), body=body, within=within)
         )
 
-    async def _unless_gone(self, write: Coroutine[object, object, object]) -> bool:
-        """Send a write that is void once the pod is gone; whether it was there."""
+    async def _unless_gone(self, write: Callable[[], Awaitable[object]]) -> bool:
+        """Send a write for a pod. Return False if the pod was deleted or replaced."""
         with self._calls:
             try:
                 async with self._slots.slot(Rank.DELETE):
-                    await write
-            except ApiError as error:
-                if error.is_not_found or error.is_replaced:
+                    await write()
+            except ApiError as exc:
+                if exc.is_not_found or exc.is_replaced:
                     return False
                 raise
         return True
+
+    async def send(self, request: ObjectRequest) -> Manifest:
+        """Send a request for any object; see ``interface.Writer.send``. The session's fence applies."""
+        method = request.method
+        path = request.resource.path(request.namespace, "" if method == "POST" else request.name, request.subresource)
+        with self._calls:
+            async with self._slots.slot(Rank.STATUS):
+                response = await self._session.request(
+                    method,
+                    path,
+                    body=None if request.body is None else msgspec.json.encode(request.body),
+                    content_type=MERGE_PATCH if method == "PATCH" else JSON,
+                    within=self._settings.request_timeout,
+                )
+        return msgspec.json.decode(response, type=dict)
 
     async def update_volume(self, volume: PersistentVolume) -> PersistentVolume:
         """Reserve a volume; see ``interface.Writer.update_volume``."""
@@ -204,11 +223,11 @@ class Dispatcher(Writer):
         return await self._annotations.annotate_pod(namespace, name, uid, change)
 
     def hold_events(self) -> None:
-        """Many pods are to be bound: let events wait for a while, so that the API server has its hands free."""
+        """Delay events during a burst, to leave the API server's capacity to binds."""
         self._events.hold()
 
     def release_events(self) -> None:
-        """The many pods are bound: write the events that wait."""
+        """Resume writing events after a burst."""
         self._events.release()
 
     def create_event(self, event: Event) -> None:
@@ -220,42 +239,42 @@ class Dispatcher(Writer):
         self._events.patch_event(event)
 
     async def drain(self, grace: float) -> bool:
-        """Take no more patches and events, and let what is under way come to its end.
+        """Stop accepting patches and events, and wait for pending writes.
 
-        Answers False if something was still under way after ``grace`` seconds; patches and events are given
-        up then, binds and deletions are their callers' to cancel.
+        Returns False if writes remain after ``grace`` seconds. Remaining patches and events are dropped; binds and
+        deletions must be cancelled by their callers.
         """
         self._statuses.close()
         clock = asyncio.get_running_loop().time
         deadline = clock() + grace
-        settled = True
+        drained = True
         try:
             await asyncio.wait_for(self._calls.ended(), grace)
         except TimeoutError:
-            settled = False
-        settled &= await self._statuses.drain(max(0.0, deadline - clock()))
-        return await self._events.drain(max(0.0, deadline - clock())) and settled
+            drained = False
+        drained &= await self._statuses.drain(max(0.0, deadline - clock()))
+        return await self._events.drain(max(0.0, deadline - clock())) and drained
 
 
 class _Calls:
-    """The binds and deletions that are under way, a `with` block each; a generator would take several times as long."""
+    """Counts the writes in flight, one per `with` block. `contextmanager` would be several times slower."""
 
-    __slots__ = ("_none", "_number")
+    __slots__ = ("_count", "_idle")
 
     def __init__(self) -> None:
-        self._number = 0
-        self._none = asyncio.Event()
-        self._none.set()
+        self._count = 0
+        self._idle = asyncio.Event()
+        self._idle.set()
 
     def __enter__(self) -> None:
-        self._number += 1
-        self._none.clear()
+        self._count += 1
+        self._idle.clear()
 
     def __exit__(self, *error: object) -> None:
-        self._number -= 1
-        if not self._number:
-            self._none.set()
+        self._count -= 1
+        if not self._count:
+            self._idle.set()
 
     async def ended(self) -> None:
-        """Wait until none is under way."""
-        await self._none.wait()
+        """Wait until no write is in flight."""
+        await self._idle.wait()

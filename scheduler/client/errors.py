@@ -1,4 +1,4 @@
-"""What may go wrong between this process and the API server, as types that callers can tell apart."""
+"""The exceptions raised by API requests, and the parsing of error responses."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ __all__ = [
     "BindError",
     "BindTimeoutError",
     "ConnectError",
+    "NotLeadingError",
     "PodGoneError",
     "StreamError",
     "TransportError",
@@ -19,21 +20,21 @@ __all__ = [
 
 
 class TransportError(Exception):
-    """The request got no answer: whether the server acted on it is unknown."""
+    """The request got no response, so the server may or may not have processed it."""
 
 
 class ConnectError(TransportError):
-    """No connection could be made: the request was certainly not sent."""
+    """The connection failed, so the request was not sent."""
 
 
 class StreamError(Exception):
-    """A list or watch can't be read on, and must be begun anew from the last resource version."""
+    """A list or watch failed and must be restarted from the last resource version."""
 
 
 class ApiError(Exception):
-    """The API server's refusal, from the ``Status`` object that it answered with.
+    """An error response of the API server, built from its ``Status`` object.
 
-    ``retry_after`` is in seconds, or None where the server did not ask to wait.
+    ``retry_after`` is the delay that the server requested, in seconds, or None.
     """
 
     def __init__(
@@ -45,7 +46,7 @@ class ApiError(Exception):
         causes: tuple[str, ...] = (),
         retry_after: float | None = None,
     ) -> None:
-        super().__init__(message or f"the server answered with status {status} {reason}".rstrip())
+        super().__init__(message or f"the server responded with status {status} {reason}".rstrip())
         self.status = status
         self.reason = reason
         self.message = message
@@ -54,27 +55,27 @@ class ApiError(Exception):
 
     @property
     def is_not_found(self) -> bool:
-        """The object (or the resource itself) does not exist."""
+        """Whether the object or its resource does not exist."""
         return self.status == 404
 
     @property
     def is_conflict(self) -> bool:
-        """The write contradicts the present state (409, other than an object that exists already)."""
+        """Whether the write conflicts with the current state (409, except AlreadyExists)."""
         return self.status == 409 and self.reason != "AlreadyExists"
 
     @property
     def is_replaced(self) -> bool:
-        """The uid that was the write's precondition is not that of the object that has the name now."""
+        """Whether the write's UID precondition failed because another object now has the name."""
         return self.is_conflict and "uid" in self.message.lower() and "precondition" in self.message.lower()
 
     @property
     def already_exists(self) -> bool:
-        """An object of this name exists already."""
+        """Whether an object of this name already exists."""
         return self.status == 409 and self.reason == "AlreadyExists"
 
     @property
     def is_expired(self) -> bool:
-        """The resource version or continue token is too old, or from a future that the server forgot."""
+        """Whether the resource version or continue token has expired, or is ahead of the server's state."""
         return (
             self.status == 410
             or self.reason in ("Expired", "Gone")
@@ -84,16 +85,23 @@ class ApiError(Exception):
 
     @property
     def outcome_unknown(self) -> bool:
-        """A failure inside the server (5xx): the write may nevertheless have been done."""
-        return self.status >= 500
+        """Whether the write may have taken effect: after a server error (5xx) or a proxy's redirect (3xx)."""
+        return not 400 <= self.status < 500
 
 
 class BindError(Exception):
     """A pod could not be bound. The subclasses say what is known about the pod."""
 
 
+class NotLeadingError(BindError, ConnectError):
+    """A write was not sent because this process does not lead. It is never retried."""
+
+    def __init__(self) -> None:
+        super().__init__("this process no longer holds the lease")
+
+
 class PodGoneError(BindError):
-    """The pod was deleted, or another one of its name has taken its place."""
+    """The pod was deleted, or replaced by another pod of the same name."""
 
 
 class BindConflictError(BindError):
@@ -101,7 +109,7 @@ class BindConflictError(BindError):
 
 
 class BindTimeoutError(BindError):
-    """The pod was seen unbound to the end, in spite of several attempts."""
+    """The pod is still unbound after all attempts."""
 
 
 class _Cause(msgspec.Struct):
@@ -128,9 +136,9 @@ _decoder = msgspec.json.Decoder(_Status)
 def error_from_status(
     body: bytes | msgspec.Raw, *, status: int = 0, retry_after: float | None = None, method: str = "", path: str = ""
 ) -> ApiError:
-    """Read a ``Status`` body. Where there is none (but a proxy's page, say), the other arguments make the message.
+    """Return the ApiError for a ``Status`` body. Any other body, such as a proxy's page, gets a generic message.
 
-    ``status`` is the HTTP status, zero where the body came as a line of a watch.
+    ``status`` is the HTTP status, or 0 if the body comes from a watch event.
     """
     try:
         parsed = _decoder.decode(body)

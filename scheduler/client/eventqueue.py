@@ -1,4 +1,4 @@
-"""Events on their way to the writer, which wait while the API server has binds to see to."""
+"""A queue that delays events during a burst of binds."""
 
 from __future__ import annotations
 
@@ -13,31 +13,29 @@ if TYPE_CHECKING:
 
 __all__ = ["EventQueue"]
 
-_LULL: Final = 0.3
-"""Seconds without a reason to wait, after which events go: a burst of pods has gaps."""
+_RELEASE_DELAY: Final = 0.3
+"""Seconds by which `release` is delayed, to bridge the gaps within a burst."""
 
 
 class EventQueue:
-    """Events in the order in which they came, each with whether it is a patch.
+    """A FIFO queue of events, each marked as a create or a patch. Only an event's latest state is stored.
 
-    One that changes while it waits is there once, as it is now.
-
-    While the queue is held, none is handed out until it was there for `patience` seconds, or `most` are; 0 seconds is
-    never to wait. `ready` is told how many may be taken from now on.
+    While the queue is held, events are released in batches: after `patience` seconds, or once `most` have accumulated.
+    A `patience` of 0 disables holding. `ready` is called with the number of events that have become available.
     """
 
     def __init__(self, *, patience: float, most: int, ready: Callable[[int], None]) -> None:
-        self._patience = patience
-        self._most = most
+        self._max_delay = patience
+        self._max_held = most
         self._ready = ready
         self._waiting: OrderedDict[tuple[str, str], tuple[Event, bool]] = OrderedDict()
         self._held = False
         self._due = 0
-        self._limit: asyncio.TimerHandle | None = None
-        self._end: asyncio.TimerHandle | None = None
+        self._delay_timer: asyncio.TimerHandle | None = None
+        self._release_timer: asyncio.TimerHandle | None = None
 
     def put(self, event: Event, *, patch: bool) -> bool:
-        """Add an event; False if it takes the place of an older state of it, which is still to be written."""
+        """Add an event. Return False if it replaced an older queued state of the same event."""
         key = event.namespace, event.name
         older = self._waiting.get(key)
         if older is not None:
@@ -46,14 +44,14 @@ class EventQueue:
         self._waiting[key] = event, patch
         if not self._held:
             self._ready(1)
-        elif len(self._waiting) - self._due >= self._most:
-            self._let_go()
-        elif self._limit is None:
-            self._limit = asyncio.get_running_loop().call_later(self._patience, self._let_go)
+        elif len(self._waiting) - self._due >= self._max_held:
+            self._release_queued()
+        elif self._delay_timer is None:
+            self._delay_timer = asyncio.get_running_loop().call_later(self._max_delay, self._release_queued)
         return True
 
     def take(self) -> tuple[Event, bool] | None:
-        """The next event and whether it is a patch; None if there is none that may go."""
+        """Pop the next event and whether it is a patch. Return None if no event is available."""
         if not self._waiting:
             return None
         if self._held:
@@ -63,31 +61,31 @@ class EventQueue:
         return self._waiting.popitem(last=False)[1]
 
     def hold(self) -> None:
-        """Let events wait from now on."""
-        if self._end is not None:
-            self._end.cancel()
-            self._end = None
-        self._held = self._patience > 0
+        """Start delaying events."""
+        if self._release_timer is not None:
+            self._release_timer.cancel()
+            self._release_timer = None
+        self._held = self._max_delay > 0
 
     def release(self) -> None:
-        """Let them go, unless there is a reason to wait again in a moment."""
-        if self._held and self._end is None:
-            self._end = asyncio.get_running_loop().call_later(_LULL, self.open)
+        """Stop delaying events after a short interval, unless `hold` is called again first."""
+        if self._held and self._release_timer is None:
+            self._release_timer = asyncio.get_running_loop().call_later(_RELEASE_DELAY, self.open)
 
     def open(self) -> None:
-        """Let them go at once."""
-        for timer in (self._end, self._limit):
+        """Stop delaying events immediately."""
+        for timer in (self._release_timer, self._delay_timer):
             if timer is not None:
                 timer.cancel()
-        self._end = self._limit = None
+        self._release_timer = self._delay_timer = None
         self._held, self._due = False, 0
         if self._waiting:
             self._ready(len(self._waiting))
 
-    def _let_go(self) -> None:
-        """Those that wait now have waited for long enough."""
-        if self._limit is not None:
-            self._limit.cancel()
-            self._limit = None
+    def _release_queued(self) -> None:
+        """Release the queued events, and keep delaying new ones."""
+        if self._delay_timer is not None:
+            self._delay_timer.cancel()
+            self._delay_timer = None
         self._due = len(self._waiting)
         self._ready(self._due)

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 __all__ = ["EventRecorder", "micro_time"]
 
-#: Seconds after which an event that was not repeated begins anew, and a series is closed.
+#: Seconds without a repeat after which an event is forgotten and its series is closed.
 FINISH_TIME = 360.0
 #: Seconds between writes that keep a series from expiring on the server.
 REFRESH_TIME = 1800.0
@@ -33,8 +33,14 @@ _MAX_NAME = 253
 _SUBDOMAIN = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*")
 
 
+def truncate_note(note: str) -> str:
+    """Shorten a note to the API's limit of 1024 bytes, marking the cut."""
+    encoded = note.encode()
+    return note if len(encoded) <= 1024 else encoded[:1020].decode(errors="ignore") + " ..."
+
+
 def micro_time(seconds: float) -> str:
-    """A Unix time as Kubernetes' MicroTime."""
+    """Format a Unix time as a Kubernetes MicroTime."""
     whole, fraction = divmod(seconds, 1)
     more, micros = divmod(round(fraction * 1e6), 1_000_000)
     return f"{_to_the_second(int(whole) + more)}.{micros:06d}Z"
@@ -46,7 +52,7 @@ def _to_the_second(second: int) -> str:
 
 
 _Key: TypeAlias = "tuple[str, str, str, ObjectReference, ObjectReference | None]"
-"""Type, action, reason, regarding, related: events in which these agree are repetitions; their notes may differ."""
+"""Type, action, reason, regarding and related. Events with equal keys are repeats, even if their notes differ."""
 
 
 @dataclass(slots=True)
@@ -56,11 +62,10 @@ class _Recorded:
 
 
 class EventRecorder:
-    """Records events of one controller.
+    """Records the events of one controller.
 
-    The first event of its kind is created. The second within six minutes turns it into a series by a patch;
-    later ones are counted only, and written when the series ends or is refreshed: ``run`` sees to that. Notes are
-    not shortened here.
+    The first occurrence creates an event. A repeat within six minutes patches it into a series. Later repeats are only
+    counted, and ``run`` writes the count when it closes or refreshes the series. Notes are not truncated here.
     """
 
     def __init__(
@@ -88,9 +93,9 @@ class EventRecorder:
         related: ObjectReference | None = None,
         version: str | None = None,
     ) -> None:
-        """Record that something happened to ``regarding``; ``type`` is Normal or Warning.
+        """Record an event about ``regarding``; ``type`` is Normal or Warning.
 
-        ``version`` tells repetitions apart in place of the resourceVersion, where the latter is known to be outdated.
+        Pass ``version`` if the object's resourceVersion is outdated. It is used instead to detect repeats.
         """
         now = self._now()
         same = regarding if version is None else msgspec.structs.replace(regarding, resource_version=version)
@@ -123,7 +128,7 @@ class EventRecorder:
         self._sink.create_event(event)
 
     async def run(self) -> NoReturn:
-        """End and refresh series when it is time to, for ever."""
+        """Close and refresh series periodically, until cancelled."""
         turn = 0
         while True:
             await asyncio.sleep(FINISH_TIME)
@@ -149,7 +154,7 @@ class EventRecorder:
 
 
 def _event_name(name: str, seconds: float) -> str:
-    """As GenerateEventName in client-go's tools/record/util/util.go."""
+    """Return an event name, like GenerateEventName in client-go's tools/record/util/util.go."""
     found = f"{name}.{int(seconds * 1e9):x}"
     if len(found) > _MAX_NAME or not _SUBDOMAIN.fullmatch(found):
         return str(uuid.uuid4())

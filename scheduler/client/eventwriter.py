@@ -1,4 +1,4 @@
-"""Writes event objects in the background, with patience, and never too many of them."""
+"""Writes events in the background, with retries and a bounded backlog."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from scheduler.client.errors import ApiError, TransportError, error_from_status
+from scheduler.client.errors import ApiError, NotLeadingError, TransportError, error_from_status
 from scheduler.client.eventqueue import EventQueue
-from scheduler.client.http import JSON, STRATEGIC_MERGE_PATCH
 from scheduler.client.slots import Rank
+from scheduler.client.transport.session import JSON, STRATEGIC_MERGE_PATCH
 from scheduler.config.bursts import EVENT_DELAY
 
 if TYPE_CHECKING:
@@ -21,10 +21,10 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from scheduler.api.objects import ObjectReference
-    from scheduler.client.answers import Answer
-    from scheduler.client.http import Session
     from scheduler.client.interface import Event, EventSeries
     from scheduler.client.slots import Slots
+    from scheduler.client.transport.http1 import HttpResponse
+    from scheduler.client.transport.session import Session
 
 __all__ = ["EventSettings", "EventWriter", "event_body", "series_patch"]
 
@@ -33,9 +33,10 @@ log = logging.getLogger(__name__)
 
 @dataclass(frozen=True, slots=True)
 class EventSettings:
-    """Most events under way; tries and seconds between them, as in client-go (tools/events/event_broadcaster.go).
+    """Limits and retries of event writes. Times are in seconds.
 
-    While the writer is held, an event waits for up to `patience` seconds.
+    `waiting` is the maximum number of pending events. `attempts` and the `pause` between them follow client-go
+    (tools/events/event_broadcaster.go). `patience` is the maximum delay while the writer is held.
     """
 
     waiting: int = 10_000
@@ -52,7 +53,7 @@ class _Metadata(msgspec.Struct, omit_defaults=True, gc=False):
 
 
 class _Body(msgspec.Struct, rename="camel", omit_defaults=True, gc=False):
-    """An event as it is sent: encoding it by way of dicts takes four times as long."""
+    """The wire format of an event. A struct encodes four times faster than dicts."""
 
     api_version: str
     kind: str
@@ -70,7 +71,7 @@ class _Body(msgspec.Struct, rename="camel", omit_defaults=True, gc=False):
 
 
 def event_body(event: Event) -> bytes:
-    """The event as the API server takes it."""
+    """Encode an event as the body of a create request."""
     return msgspec.json.encode(
         _Body(
             "events.k8s.io/v1",
@@ -95,20 +96,21 @@ def _collection(event: Event) -> str:
 
 
 def series_patch(event: Event) -> bytes:
-    """What makes the event that exists one of a series."""
+    """Encode the patch that sets an existing event's series."""
     return msgspec.json.encode({"series": event.series})
 
 
-_AT_A_TIME: Final = 32
-"""Events on their way to the server; the others go as those are answered."""
-_REFUSED: Final = 400
-_TOO_MANY: Final = 429
+_MAX_IN_FLIGHT: Final = 32
+"""The maximum number of events in flight without a task. Each response starts the next write."""
+_MIN_ERROR_STATUS: Final = 300
+_UNAUTHORIZED: Final = 401
+_TOO_MANY_REQUESTS: Final = 429
 
 
 class EventWriter:
-    """Where the dispatcher's events go (``interface.EventSink``).
+    """The dispatcher's ``interface.EventSink``.
 
-    Most take no task: where one can be sent at once, only its answer is waited for. `on_sent` is told of each of these.
+    Most events can be sent immediately and use a callback instead of a task. `on_sent` is called for each of those.
     """
 
     def __init__(
@@ -128,8 +130,8 @@ class EventWriter:
         self._on_sent = on_sent
         self._rng = rng
         self._queue = EventQueue(patience=settings.patience, most=settings.waiting // 2, ready=self._begin)
-        self._under_way = 0
-        self._sent = 0
+        self._pending = 0
+        self._in_flight = 0
         self._all_done = asyncio.Event()
         self._all_done.set()
         self._workers: set[asyncio.Task[None]] = set()
@@ -141,24 +143,24 @@ class EventWriter:
         self._submit(event, patch=False)
 
     def patch_event(self, event: Event) -> None:
-        """Write the series of an event that exists, or the whole event if it is gone."""
+        """Patch an event's series, or create the event if it no longer exists."""
         self._submit(event, patch=True)
 
     def hold(self) -> None:
-        """Let events wait for a while, as pods are to be bound; see `EventQueue.hold`."""
+        """Delay events during a burst of binds; see `EventQueue.hold`."""
         self._queue.hold()
 
     def release(self) -> None:
-        """There are no more pods to be bound than usual; see `EventQueue.release`."""
+        """Resume writing events after a burst; see `EventQueue.release`."""
         self._queue.release()
 
     async def drain(self, grace: float) -> bool:
-        """Write what waits, without retries; give up after ``grace`` seconds and answer False."""
+        """Write the pending events without retries. After ``grace`` seconds, drop the rest and return False."""
         self._closing = True
         self._queue.open()
         with suppress(TimeoutError):
             await asyncio.wait_for(self._all_done.wait(), grace)
-        late = self._under_way
+        late = self._pending
         for _ in range(late):
             self._drop()
         if self._workers:
@@ -168,64 +170,66 @@ class EventWriter:
         return not late
 
     def _submit(self, event: Event, *, patch: bool) -> None:
-        if self._closing or self._under_way >= self._settings.waiting:
+        if self._closing or self._pending >= self._settings.waiting:
             self._drop()
             return
-        self._under_way += 1
+        self._pending += 1
         self._all_done.clear()
         if not self._queue.put(event, patch=patch):
             self._end()
 
     def _begin(self, events: int) -> None:
-        """So many events may be written."""
-        for _ in range(min(events, _AT_A_TIME)):
-            self._go_on()
+        """Start writing up to `events` queued events."""
+        for _ in range(min(events, _MAX_IN_FLIGHT)):
+            self._write_next()
 
-    def _go_on(self) -> None:
-        """Write the next event, if there is one that may go."""
-        found = self._queue.take() if self._sent < _AT_A_TIME else None
+    def _write_next(self) -> None:
+        """Start writing the next available event, if any."""
+        found = self._queue.take() if self._in_flight < _MAX_IN_FLIGHT else None
         if found is None:
             return
         event, patch = found
-        if patch or not self._send_soon(event):
-            self._work_on(event, patch=patch)
+        if patch or not self._try_send(event):
+            self._start_worker(event, patch=patch)
 
-    def _work_on(self, event: Event, *, patch: bool) -> None:
+    def _start_worker(self, event: Event, *, patch: bool) -> None:
         worker = asyncio.create_task(self._work(event, patch=patch))
         self._workers.add(worker)
         worker.add_done_callback(self._workers.discard)
 
     async def _work(self, event: Event, *, patch: bool) -> None:
-        """Write an event, whatever has to be waited for."""
+        """Write an event with retries, then start the next one."""
         try:
             await self._write(event, patch=patch)
         finally:
             self._end()
-        self._go_on()
+        self._write_next()
 
     def _end(self) -> None:
-        """There is nothing more to be done for an event."""
-        self._under_way -= 1
-        if not self._under_way:
+        """Count a pending event as finished."""
+        self._pending -= 1
+        if not self._pending:
             self._all_done.set()
 
-    def _send_soon(self, event: Event) -> bool:
-        """Send an event without a task; False if something has to be waited for."""
+    def _try_send(self, event: Event) -> bool:
+        """Send an event without a task. Return False if it cannot be sent immediately."""
 
-        def heard(answer: Answer | None) -> None:
-            self._sent -= 1
-            if answer is None or answer.status == _TOO_MANY:
-                self._work_on(event, patch=False)
+        def on_response(response: HttpResponse | None) -> None:
+            self._in_flight -= 1
+            if response is None or response.status in (_UNAUTHORIZED, _TOO_MANY_REQUESTS):
+                self._start_worker(event, patch=False)
                 return
-            if answer.status >= _REFUSED:
-                self._rejected(event, error_from_status(answer.body, status=answer.status, method="POST", path=path))
+            if response.status >= _MIN_ERROR_STATUS:
+                self._rejected(
+                    event, error_from_status(response.body, status=response.status, method="POST", path=path)
+                )
             self._end()
-            self._go_on()
+            self._write_next()
 
         path, within = _collection(event), self._settings.request_timeout
-        if not self._session.begin("POST", path, body=event_body(event), heard=heard, within=within):
+        if not self._session.begin("POST", path, body=event_body(event), heard=on_response, within=within):
             return False
-        self._sent += 1
+        self._in_flight += 1
         self._on_sent()
         return True
 
@@ -240,16 +244,18 @@ class EventWriter:
                 async with self._slots.slot(Rank.EVENT):
                     await self._send(event, patch=patch)
                 return
-            except ApiError as error:
-                # The event of a patch was gone, and another writer has made it anew: patch that one.
-                if not (patch and error.already_exists) and error.status != _TOO_MANY:
-                    self._rejected(event, error)
+            except ApiError as exc:
+                # Retry after a 429, or if the event to patch was deleted and another writer recreated it.
+                if not (patch and exc.already_exists) and exc.status != _TOO_MANY_REQUESTS:
+                    self._rejected(event, exc)
                     return
-            except TransportError as error:
-                log.warning("event %s can't be written, attempt %d: %s", event.name, attempt, error)
+            except NotLeadingError:
+                break
+            except TransportError as exc:
+                log.warning("event %s can't be written, attempt %d: %s", event.name, attempt, exc)
             if self._closing or attempt == self._settings.attempts:
                 break
-            self._go_on()  # the others need not wait for this one's next try
+            self._write_next()  # other events need not wait for this retry
             await asyncio.sleep(self._settings.pause * (1.0 + 0.25 * self._rng.random()))
         self._drop()
 
@@ -271,7 +277,7 @@ class EventWriter:
                     within=within,
                 )
                 return
-            except ApiError as error:
-                if not error.is_not_found:
+            except ApiError as exc:
+                if not exc.is_not_found:
                     raise
         await self._session.request("POST", collection, body=event_body(event), content_type=JSON, within=within)

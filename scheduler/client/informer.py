@@ -1,7 +1,8 @@
-"""The objects of one resource, kept up to date, and those who want to hear of changes."""
+"""The informer: a cache of one resource's objects that notifies handlers of changes."""
 
 from __future__ import annotations
 
+from contextlib import contextmanager
 from enum import Enum
 from typing import TYPE_CHECKING, Generic
 
@@ -19,124 +20,144 @@ if TYPE_CHECKING:
 
 __all__ = ["Handler", "Informer", "KeepPolicy"]
 
-#: Called with (None, new) for an object that came, (old, new) for one that changed, (old, None) for one that
-#: went.
+#: Called with (None, new) for an add, (old, new) for an update and (old, None) for a delete.
 Handler: TypeAlias = "Callable[[T | None, T | None], None]"
 
 
 class KeepPolicy(Enum):
-    """What an informer remembers of an object after its handlers have seen it."""
+    """Selects how much of an object an informer stores after calling its handlers."""
 
-    #: The object itself.
+    #: Store the object.
     WHOLE = "whole"
-    #: Its key, uid and resource version. Handlers get (None, new) for changes as for new objects, and, for an
-    #: object that went unseen, an ``old`` with nothing but these.
+    #: Store only the key, UID and resource version. Handlers get (None, new) for both adds and updates. If the delete
+    #: event was missed, ``old`` has only the stored fields.
     INDEX = "index"
 
 
 class Informer(Generic[T]):
-    """A store of objects by namespace and name, and handlers that are called synchronously for each change.
+    """Stores objects by namespace and name, and calls its handlers synchronously for each change.
 
-    It is fed by a reflector or by the in-process cluster through ``begin_replace``, ``upsert``, ``remove``
-    and ``end_replace``. An object whose uid differs from the stored one's is another object of the same name:
-    handlers see the old one go before the new one comes. What a handler raises reaches the feeder: it is an
-    error in this program, and must not be lost.
+    A producer (a reflector or the in-memory cluster) calls ``begin_replace``, ``upsert``, ``remove`` and
+    ``end_replace``. A changed UID is delivered as a delete followed by an add. An exception in a handler indicates a
+    bug, so it propagates to the producer.
     """
 
     def __init__(self, resource: Resource[T], keep: KeepPolicy = KeepPolicy.WHOLE) -> None:
         self.resource = resource
-        self._whole = keep is KeepPolicy.WHOLE
+        self._stores_objects = keep is KeepPolicy.WHOLE
         self._versions: dict[Key, tuple[str, str]] = {}
         self._objects: dict[Key, T] = {}
         self._handlers: list[Handler[T]] = []
-        self._whole_wanted: list[Callable[[T], bool]] = []
-        self._left_out: set[str] = set()
+        self._json_predicates: list[Callable[[T], bool]] = []
+        self._omitted_fields: set[str] = set()
         self._whole_json: dict[Key, bytes] = {}
         self._unseen: set[Key] | None = None
+        self._reported: set[Key] | None = None
         self._synced = False
+        self.error = ""
+        """Why an isolated resource cannot be watched, or ""."""
+        self.on_status: Callable[[str], None] = lambda _error: None
+        """Called with each new error, and with "" after the first list and after recovery."""
 
     @property
     def has_synced(self) -> bool:
-        """Whether the first list has been delivered to the end."""
+        """Whether the initial list has been delivered completely."""
         return self._synced
 
     def __len__(self) -> int:
-        """How many objects exist."""
+        """Return the number of objects."""
         return len(self._versions)
 
     def __contains__(self, key: Key) -> bool:
-        """Whether an object of this namespace and name exists."""
+        """Return whether an object with this namespace and name exists."""
         return key in self._versions
 
     def get(self, namespace: str, name: str) -> T | None:
-        """The object, or None; always None under KeepPolicy.INDEX."""
+        """Return the object, or None if it is missing or the policy is KeepPolicy.INDEX."""
         return self._objects.get((namespace, name))
 
     def uid(self, namespace: str, name: str) -> str | None:
-        """The uid of the object, or None if there is none."""
+        """Return the object's UID, or None if the object is not cached."""
         version = self._versions.get((namespace, name))
         return version[0] if version else None
 
+    def resource_version(self, key: Key) -> str | None:
+        """Return the cached object's resource version, or None if the object is not cached."""
+        version = self._versions.get(key)
+        return version[1] if version else None
+
+    @contextmanager
+    def tracking(self) -> Iterator[set[Key]]:
+        """Collect the keys of all objects that the producer reports inside the block. Not reentrant."""
+        self._reported = set()
+        try:
+            yield self._reported
+        finally:
+            self._reported = None
+
     def keys(self) -> Iterator[Key]:
-        """Namespace and name of all objects."""
+        """Iterate over the (namespace, name) keys of all objects."""
         return iter(self._versions)
 
     def objects(self) -> Iterator[T]:
-        """All objects; none under KeepPolicy.INDEX. Not to be used across a yield to the event loop."""
+        """Iterate over all objects (none under KeepPolicy.INDEX). Do not yield to the event loop while iterating."""
         return iter(self._objects.values())
 
     def add_handler(self, handler: Handler[T]) -> None:
-        """Call ``handler`` for all changes from now on, and first for the objects that are kept already.
+        """Call ``handler`` for each stored object, and register it for future changes.
 
-        Under KeepPolicy.INDEX handlers must be added before the first object comes; later is a ValueError.
+        Under KeepPolicy.INDEX, raises ValueError if the informer already has objects.
         """
-        if self._versions and not self._whole:
-            raise ValueError(f"a handler for {self.resource.plural} was added after objects had been let go")
+        if self._versions and not self._stores_objects:
+            raise ValueError(f"a handler for {self.resource.plural} was added after objects were discarded")
         for obj in list(self._objects.values()):
             handler(None, obj)
         self._handlers.append(handler)
 
     def keep_whole(self, wanted: Callable[[T], bool], *, leave_out: Iterable[str] = ()) -> None:
-        """Keep the JSON of the objects that ``wanted`` (by anyone) holds for, but for these fields of their metadata.
+        """Store the full JSON of the objects that match ``wanted``, without the metadata fields in ``leave_out``.
 
-        Must be called before the first object comes; later is a ValueError.
+        Repeated calls accumulate. Raises ValueError if the informer already has objects.
         """
         if self._versions:
-            raise ValueError(f"whole {self.resource.plural} were asked for after objects had been let go")
-        self._whole_wanted.append(wanted)
-        self._left_out.update(leave_out)
+            raise ValueError(f"whole {self.resource.plural} were asked for after objects were discarded")
+        self._json_predicates.append(wanted)
+        self._omitted_fields.update(leave_out)
 
     def whole(self, namespace: str, name: str) -> bytes | None:
-        """The object's JSON as the API server has it, without kind and apiVersion; None unless it is kept."""
+        """Return the object's full JSON without kind and apiVersion, or None if it is not stored."""
         return self._whole_json.get((namespace, name))
 
-    # The feeder's side.
+    # Methods for the producer.
 
     def begin_replace(self) -> None:
-        """A full list begins: whatever is not seen until ``end_replace`` is gone."""
+        """Start a full list. Objects that are not reported before ``end_replace`` are removed."""
         self._unseen = set(self._versions)
 
     def mark_seen(self, key: Key) -> None:
-        """The list holds this object, in a form that can't be read: an older state of it stays."""
-        if self._unseen is not None:
-            self._unseen.discard(key)
+        """Mark an object as listed but undecodable, so that its previous state stays cached."""
+        self._mark_reported(key)
 
     def end_replace(self) -> None:
-        """The list is complete: drop the objects that it did not hold, telling the handlers."""
+        """Finish a full list: remove the objects that it did not contain, and notify the handlers."""
         unseen, self._unseen = self._unseen or set(), None
         for key in unseen:
             self.remove(key)
-        self._synced = True
+        if self.error or not self._synced:
+            self._synced, self.error = True, ""
+            self.on_status("")
+
+    def set_error(self, error: str) -> None:
+        """Report that the resource cannot be watched. The next complete list clears the error."""
+        if error != self.error:
+            self.error = error
+            self.on_status(error)
 
     def upsert(self, obj: T, raw: msgspec.Raw | None = None) -> None:
-        """An object came or changed; nothing happens if this very version is known.
-
-        ``raw`` is its JSON, where there is any.
-        """
+        """Add or update an object, unless this version is already cached. ``raw`` is its JSON, if available."""
         meta = obj.metadata
         key = (meta.namespace, meta.name)
-        if self._unseen is not None:
-            self._unseen.discard(key)
+        self._mark_reported(key)
         known = self._versions.get(key)
         version = (meta.uid, meta.resource_version)
         if known == version and meta.resource_version:
@@ -145,17 +166,16 @@ class Informer(Generic[T]):
             self.remove(key)
         old = self._objects.get(key)
         self._versions[key] = version
-        if self._whole:
+        if self._stores_objects:
             self._objects[key] = obj
-        if self._whole_wanted:
+        if self._json_predicates:
             self._keep_json(key, obj, raw)
         for handler in self._handlers:
             handler(old, obj)
 
     def remove(self, key: Key, last: T | None = None) -> None:
-        """An object went; ``last`` is its last state where that is known."""
-        if self._unseen is not None:
-            self._unseen.discard(key)
+        """Remove an object. ``last`` is its final state, if known."""
+        self._mark_reported(key)
         version = self._versions.pop(key, None)
         if version is None:
             return
@@ -166,9 +186,15 @@ class Informer(Generic[T]):
         for handler in self._handlers:
             handler(old, None)
 
+    def _mark_reported(self, key: Key) -> None:
+        if self._unseen is not None:
+            self._unseen.discard(key)
+        if self._reported is not None:
+            self._reported.add(key)
+
     def _keep_json(self, key: Key, obj: T, raw: msgspec.Raw | None) -> None:
-        if any(wanted(obj) for wanted in self._whole_wanted):
-            self._whole_json[key] = whole_json(msgspec.json.encode(obj) if raw is None else raw, self._left_out)
+        if any(wanted(obj) for wanted in self._json_predicates):
+            self._whole_json[key] = whole_json(msgspec.json.encode(obj) if raw is None else raw, self._omitted_fields)
         else:
             self._whole_json.pop(key, None)
 

@@ -1,7 +1,7 @@
-"""The two sides of a cluster as the scheduler sees it: where objects come from and where decisions go.
+"""The interfaces through which the scheduler reads from and writes to a cluster.
 
-Both the real API server (``informers.Informers``, ``dispatcher.Dispatcher``) and the in-process cluster
-(``memory.MemoryCluster``, ``memory.MemoryWriter``) implement them.
+They are implemented for a real API server (``informers.Informers``, ``dispatcher.Dispatcher``) and for the in-memory
+cluster (``memory.MemoryCluster``, ``memory.MemoryWriter``).
 """
 
 from __future__ import annotations
@@ -18,20 +18,21 @@ if TYPE_CHECKING:
     from scheduler.api.objects import PersistentVolume, PersistentVolumeClaim, PodCondition
     from scheduler.client.informer import Informer, KeepPolicy
     from scheduler.client.kinds import Resource, Selection, T
+    from scheduler.client.objectwriter import Manifest, ObjectRequest
     from scheduler.client.status import StatusPatch
 
 __all__ = ["Event", "EventSeries", "EventSink", "Source", "Writer"]
 
 
 class EventSeries(Model, frozen=True, omit_defaults=True):
-    """events.k8s.io/v1 EventSeries: how often an event was repeated, and when last (RFC 3339, microseconds)."""
+    """An events.k8s.io/v1 EventSeries: the number of occurrences and the last one's time (RFC 3339, microseconds)."""
 
     count: int
     last_observed_time: str
 
 
 class Event(Model, frozen=True, omit_defaults=True):
-    """events.k8s.io/v1 Event, without what the API server fills in. Times are RFC 3339 texts."""
+    """An events.k8s.io/v1 Event without server-populated fields. Times are RFC 3339 strings."""
 
     name: str
     namespace: str
@@ -49,7 +50,7 @@ class Event(Model, frozen=True, omit_defaults=True):
 
 
 class Source(Protocol):
-    """The read side: informers of resources."""
+    """Provides the informers of a cluster."""
 
     def informer(
         self,
@@ -58,11 +59,16 @@ class Source(Protocol):
         selection: Selection[T] | None = None,
         keep: KeepPolicy | None = None,
         optional: bool = False,
+        isolated: bool = False,
     ) -> Informer[T]:
-        """The informer of a resource, begun on first demand (whose arguments stay in force).
+        """Return the informer of a resource. The first call creates it; the options of later calls are ignored.
 
-        With ``optional`` a server that does not have the resource counts as one that has no objects of it.
+        With ``optional``, a resource that the server does not serve is treated as empty. With ``isolated``, one that
+        cannot be watched sets ``Informer.error`` instead, and does not delay ``wait_for_sync``.
         """
+
+    def remove(self, resource: Resource[T]) -> None:
+        """Stop and discard the informer of a resource."""
 
     async def wait_for_sync(self, within: float) -> None:
         """Return when all informers have delivered their first list.
@@ -72,30 +78,29 @@ class Source(Protocol):
 
 
 class EventSink(Protocol):
-    """Where event objects go. Neither call waits or fails: what can't be written is dropped and counted."""
+    """Accepts events without blocking or raising. Events that cannot be written are dropped and counted."""
 
     def create_event(self, event: Event) -> None:
         """Write a new event."""
 
     def patch_event(self, event: Event) -> None:
-        """Write the event's series onto the event that exists; create it whole if it is gone."""
+        """Patch an event's series, or create the event if it no longer exists."""
 
 
 class Writer(EventSink, Protocol):
-    """The write side: everything that the scheduler does to a cluster."""
+    """Performs the scheduler's writes to a cluster."""
 
     async def bind(self, namespace: str, name: str, uid: str, node: str) -> None:
-        """Bind the pod to the node, and return when it is known to be bound there.
+        """Bind the pod to the node, and return once the bind is confirmed.
 
-        Raises PodGoneError, BindConflictError, BindTimeoutError (all BindError), or ApiError for any other
-        refusal.
+        Raises PodGoneError, BindConflictError or BindTimeoutError (all BindError), or ApiError for any other rejection.
         """
 
     def bind_soon(self, namespace: str, name: str, uid: str, node: str, told: Callable[[bool], None]) -> bool:
-        """Begin to bind the pod if nothing has to be waited for but the answer, else answer False.
+        """Start a bind without a task. Return False if the request cannot be sent immediately.
 
-        ``told`` is called later with whether the pod is bound now. If not, ``bind`` finds out why, or binds it. It must
-        not raise.
+        ``told`` is called later with whether the bind is confirmed, and must not raise. If it is not confirmed, call
+        ``bind`` to retry or to get the error.
         """
 
     def patch_pod_status(
@@ -109,33 +114,36 @@ class Writer(EventSink, Protocol):
     ) -> None:
         """Set conditions (by type) and, unless None, ``status.nominatedNodeName``; an empty name clears it.
 
-        Does not wait. A later patch of the same pod is merged into one that has not been sent; no patch is
-        sent once a bind of the pod was begun, unless that bind has failed.
+        Does not wait. Unsent patches of the same pod are merged. No patch is sent after a bind of the pod has started,
+        unless that bind failed.
         """
 
     def pending_status(self, uid: str) -> StatusPatch | None:
-        """What patches of the pod's status that are waiting or under way set together, None if there are none."""
+        """Return the pod's queued and in-flight status patches merged into one, or None if there are none."""
 
     async def status_written(self, uid: str) -> None:
-        """Return once no patch of the pod's status is waiting or under way, whatever came of them."""
+        """Wait until the pod's queued and in-flight status patches have succeeded or failed."""
 
     async def set_pod_condition(
         self, namespace: str, name: str, uid: str, condition: PodCondition, *, present: Sequence[str] = ()
     ) -> bool:
-        """Set one condition of a pod, bound or not, and return when that is done.
+        """Set one condition of a bound or unbound pod, and wait for the write.
 
-        ``present`` are the types of all conditions that the pod has, in their order, which stays; a new one comes last.
-        Answers False if the pod is gone. Raises ApiError (a conflict, if it was replaced) or TransportError.
+        ``present`` lists the pod's current condition types. Their order is preserved, and a new type is appended.
+        Returns False if the pod was deleted. Raises ApiError (a conflict if the pod was replaced) or TransportError.
         """
 
     async def delete_pod(self, namespace: str, name: str, uid: str) -> bool:
-        """Delete the pod; False if it is gone already or was replaced. Raises ApiError or TransportError."""
+        """Delete the pod. Return False if it was already deleted or replaced. Raises ApiError or TransportError."""
+
+    async def send(self, request: ObjectRequest) -> Manifest:
+        """Send a request for any object and return the response. Raises ApiError or TransportError."""
 
     async def update_volume(self, volume: PersistentVolume) -> PersistentVolume:
-        """Write the volume's reference to its claim, and its annotations; answers the volume as it is then.
+        """Write the volume's claimRef and annotations, and return the updated volume.
 
-        Raises ApiError (a conflict, if the volume has another resource version by now) or TransportError.
+        Raises ApiError (a conflict if the resource version has changed) or TransportError.
         """
 
     async def update_claim(self, claim: PersistentVolumeClaim) -> PersistentVolumeClaim:
-        """Write the claim's annotations; answers and raises as ``update_volume`` does."""
+        """Write the claim's annotations, and return the updated claim. Raises the errors of ``update_volume``."""

@@ -1,4 +1,4 @@
-"""The resources that are read from the API server: paths, types, and what of them is asked for."""
+"""The API resources that the scheduler reads, with their paths, types and selectors."""
 
 from __future__ import annotations
 
@@ -14,6 +14,8 @@ from scheduler.api.resources import resource_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable
+
+    from scheduler.api.kinds import Kind
 
 __all__ = [
     "CSI_DRIVERS",
@@ -43,12 +45,15 @@ __all__ = [
     "resource",
 ]
 
+CRD_FIX: Final = "install its CustomResourceDefinition or enable its API version"
+RBAC_FIX: Final = "grant the rules that `berth config rbac` prints (chart value rbac.extraRules)"
+
 #: Namespace (empty for cluster-wide objects) and name.
 Key = tuple[str, str]
 
 
 class KubernetesObject(Protocol):
-    """Anything with metadata: all that the client needs to know of an object."""
+    """An object with metadata, which is the only field that the client needs."""
 
     @property
     def metadata(self) -> objects.ObjectMeta:
@@ -60,7 +65,7 @@ T = TypeVar("T", bound=KubernetesObject)
 
 @dataclass(frozen=True, slots=True)
 class Resource(Generic[T]):
-    """One resource of the API: where it is served and the struct that its objects are decoded into."""
+    """An API resource: its names, and the struct type that its objects are decoded into."""
 
     type: type[T]
     kind: str
@@ -71,23 +76,23 @@ class Resource(Generic[T]):
 
     @property
     def api_version(self) -> str:
-        """The apiVersion as objects state it: "v1", "apps/v1"."""
+        """The apiVersion of the objects, such as "v1" or "apps/v1"."""
         return f"{self.group}/{self.version}" if self.group else self.version
 
     def path(self, namespace: str = "", name: str = "", subresource: str = "") -> str:
-        """The path of the collection, of one object, or of its subresource; names are escaped."""
+        """Return the URL path of the collection, an object or its subresource, with names escaped."""
         path = _collection(self.group, self.version, self.plural, namespace if self.namespaced else "")
         if name:
             path = f"{path}/{name if _PLAIN.fullmatch(name) else quote(name, safe='')}"
         return f"{path}/{subresource}" if subresource else path
 
     def key(self, obj: T) -> Key:
-        """The object's place in a store."""
+        """Return the object's (namespace, name) key."""
         return (obj.metadata.namespace, obj.metadata.name)
 
 
 _PLAIN: Final = re.compile(r"[a-z0-9.-]+")
-"""Names that need not be escaped, as nearly all: that is told in a tenth of the time that quoting takes."""
+"""Matches names that need no escaping. Nearly all do, and matching is ten times faster than quoting."""
 
 
 @lru_cache(maxsize=1024)
@@ -97,8 +102,13 @@ def _collection(group: str, version: str, plural: str, namespace: str) -> str:
 
 
 def resource(type_: type[T]) -> Resource[T]:
-    """The resource whose objects have this type. Raises KeyError for types that are no objects."""
+    """Return the resource for an object type. Raises KeyError if the type is not an API object."""
     return cast("Resource[T]", _resource(cast("type[objects.Model]", type_)))
+
+
+def resource_for_kind(kind: Kind[Any]) -> Resource[Any]:
+    """Return the resource for a declared kind."""
+    return _resource(kind.resource.type)
 
 
 @cache
@@ -109,7 +119,7 @@ def _resource(type_: type[objects.Model]) -> Resource[Any]:
 
 @dataclass(frozen=True, slots=True)
 class Selection(Generic[T]):
-    """A part of a resource: selectors for the API server, a predicate for the in-process cluster."""
+    """A subset of a resource's objects: selectors for the API server, and a predicate for the in-memory cluster."""
 
     field: str = ""
     label: str = ""
@@ -120,7 +130,7 @@ def _unfinished(pod: objects.Pod) -> bool:
     return not is_terminal(pod)
 
 
-#: The pods that may occupy a node, as kube-scheduler's informer asks for them (pkg/scheduler/scheduler.go).
+#: Non-terminal pods, with the selector of kube-scheduler's pod informer (pkg/scheduler/scheduler.go).
 UNFINISHED_PODS: Selection[objects.Pod] = Selection(
     field="status.phase!=Succeeded,status.phase!=Failed", matches=_unfinished
 )

@@ -1,7 +1,6 @@
-"""Leader election over a Lease, by the protocol of client-go's tools/leaderelection.
+"""Leader election with a Lease, compatible with client-go's tools/leaderelection.
 
-Nobody's clock is trusted but our own: another's lease is over when we have not seen it change for its
-duration.
+Only the local clock is trusted: another candidate's lease expires when no change has been observed for its duration.
 """
 
 from __future__ import annotations
@@ -10,6 +9,7 @@ import asyncio
 import logging
 import random
 import socket
+import sys
 import time
 import uuid
 from dataclasses import dataclass
@@ -24,7 +24,7 @@ from scheduler.client.events import micro_time
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping
 
-    from scheduler.client.http import Session
+    from scheduler.client.transport.session import Session
 
 __all__ = ["LeaderElector", "LeaseSettings", "identity"]
 
@@ -34,7 +34,7 @@ _JITTER = 1.2
 
 
 def identity() -> str:
-    """Who we are among the candidates: the host's name and a random part, as kube-scheduler makes it."""
+    """Return a new candidate identity: the host name and a random suffix, as in kube-scheduler."""
     return f"{socket.gethostname()}_{uuid.uuid4()}"
 
 
@@ -81,10 +81,30 @@ class _Lease(msgspec.Struct, rename="camel"):
 _leases = msgspec.json.Decoder(_Lease)
 
 
-class LeaderElector:
-    """One candidate for one Lease. ``run`` once; ``is_leader`` says whether work may be done now.
+def _uptime() -> float:
+    """Return monotonic seconds. On Linux they include the time for which the host was suspended."""
+    return time.clock_gettime(time.CLOCK_BOOTTIME) if sys.platform == "linux" else time.monotonic()
 
-    ``annotations`` are what the Lease tells of its holder; those of others on it are kept.
+
+class _Stopwatch:
+    """Measures the time since its creation, by the event loop's clock or the system's, whichever has advanced more.
+
+    Timers use the loop's clock. Only the system's is read on every call and advances while the host is suspended.
+    """
+
+    def __init__(self) -> None:
+        self._loop = asyncio.get_running_loop()
+        self._loop_start = self._loop.time()
+        self._start = _uptime()
+
+    def elapsed(self) -> float:
+        return max(self._loop.time() - self._loop_start, _uptime() - self._start)
+
+
+class LeaderElector:
+    """A candidate for one Lease. Call ``run`` once, and check ``is_leader`` before doing work.
+
+    ``annotations`` returns the holder's annotations for the Lease. Other annotations on it are preserved.
     """
 
     def __init__(
@@ -100,7 +120,7 @@ class LeaderElector:
     ) -> None:
         self._session = session
         self._settings = settings
-        self._me = me or identity()
+        self._identity = me or identity()
         self._on_new_leader = on_new_leader
         self._annotations = annotations
         self._now = now
@@ -108,7 +128,9 @@ class LeaderElector:
         self._lease: _Lease | None = None
         self._seen: _Spec | None = None
         self._seen_at = 0.0
-        self._held_until = float("-inf")
+        self._since_renewal: _Stopwatch | None = None
+        self._duration = int(settings.lease_duration)  # the Lease stores whole seconds
+        self._term = min(settings.renew_deadline, self._duration)
         self._reported = ""
         collection = f"/apis/coordination.k8s.io/v1/namespaces/{quote(settings.namespace, safe='')}/leases"
         self._collection = collection
@@ -116,8 +138,8 @@ class LeaderElector:
 
     @property
     def identity(self) -> str:
-        """Our name among the candidates."""
-        return self._me
+        """This candidate's identity."""
+        return self._identity
 
     @property
     def leader(self) -> str:
@@ -126,8 +148,14 @@ class LeaderElector:
 
     @property
     def is_leader(self) -> bool:
-        """Whether we lead, by our own monotonic clock: not once our last renewal is too old."""
-        return asyncio.get_running_loop().time() < self._held_until
+        """Whether this candidate leads. False once its last renewal is too old by the local monotonic clock."""
+        return self._term_left() > 0
+
+    @property
+    def write_window(self) -> float:
+        """Seconds until another candidate may take the lease; 0 unless this candidate leads."""
+        left = self._term_left()
+        return left + self._duration - self._term if left > 0 else 0.0
 
     async def run(self, on_started: Callable[[], Awaitable[None]], on_lost: Callable[[], None]) -> None:
         """Wait for the lease, call ``on_started``, renew until the lease is lost, call ``on_lost``.
@@ -138,13 +166,16 @@ class LeaderElector:
         await self._acquire()
         await on_started()
         await self._renew()
-        self._held_until = float("-inf")
+        self._since_renewal = None
         on_lost()
 
     async def release(self) -> bool:
-        """Give the lease up, so that others need not wait. To be called when all work has stopped."""
-        self._held_until = float("-inf")
-        if self.leader != self._me:
+        """Release the lease so that other candidates need not wait. Return False on failure.
+
+        Call it only after all work has stopped.
+        """
+        self._since_renewal = None
+        if self.leader != self._identity:
             return True
         try:
             async with asyncio.timeout(self._settings.renew_deadline):
@@ -152,65 +183,80 @@ class LeaderElector:
                     try:
                         await self._release_once()
                         return True
-                    except ApiError as error:
-                        if not error.is_conflict:
+                    except ApiError as exc:
+                        if not exc.is_conflict:
                             raise
-        except (ApiError, TransportError, TimeoutError, msgspec.MsgspecError) as error:
-            log.error("failed to release lease %s: %s", self._name(), error)
+        except (ApiError, TransportError, TimeoutError, msgspec.MsgspecError) as exc:
+            log.error("failed to release lease %s: %s", self._name(), str(exc) or type(exc).__name__)
             return False
 
     async def _acquire(self) -> None:
         log.info("attempting to acquire leader lease %s", self._name())
         period = self._settings.retry_period
         while True:
-            if await self._attempt():
+            started = _Stopwatch()
+            if await self._attempt(self._term) and started.elapsed() < self._term:
+                self._since_renewal = started
                 break
             await asyncio.sleep(period * (1.0 + _JITTER * self._rng.random()))
         log.info("successfully acquired lease %s", self._name())
 
     async def _renew(self) -> None:
-        """Renew every retry period; return when that has failed too long, or another one leads."""
-        settings = self._settings
-        loop = asyncio.get_running_loop()
-        while True:
-            await asyncio.sleep(settings.retry_period)
-            while not await self._attempt():
-                left = self._held_until - loop.time()
-                if self.leader != self._me or left <= 0:
-                    log.warning("failed to renew lease %s", self._name())
-                    return
-                await asyncio.sleep(min(settings.retry_period, left))
+        """Renew every retry period, until the term expires or another candidate leads.
 
-    async def _attempt(self) -> bool:
-        """Try to acquire or renew, once. True if we hold the lease now."""
-        started = asyncio.get_running_loop().time()
-        limit = self._settings.renew_deadline
-        if self._held_until > started:
-            limit = self._held_until - started
+        An expired term is never resumed: writes were dropped, and another replica may have led meanwhile.
+        """
+        clock = asyncio.get_running_loop().time
+        period = self._settings.retry_period
+        due = clock() + period
+        while self.leader == self._identity:
+            await asyncio.sleep(min(due - clock(), self._term_left()))
+            if not self.is_leader:
+                break
+            # The term starts before the request, so it is earlier than any other candidate can observe the renewal.
+            started, attempted_at = _Stopwatch(), clock()
+            if await self._attempt(self._term_left()) and self.is_leader:
+                self._since_renewal, due = started, attempted_at + period
+            else:
+                due = attempted_at + period / 4  # retry sooner, to use the rest of the term
+        log.warning("failed to renew lease %s", self._name())
+
+    def _term_left(self) -> float:
+        since = self._since_renewal  # read once: other threads call this too
+        return 0.0 if since is None else self._term - since.elapsed()
+
+    async def _request(self, method: str, path: str, body: bytes | None = None) -> bytes:
+        """Send a request within half the renew deadline, as client-go does, so that there is time for another."""
+        limit = self._settings.renew_deadline / 2
+        async with asyncio.timeout(limit):
+            # The connection's own timer has to fire first, because it closes a connection that hangs.
+            return await self._session.request(method, path, body=body, within=0.9 * limit)
+
+    async def _attempt(self, limit: float) -> bool:
+        """Try once to acquire or renew the lease within ``limit`` seconds. Return whether that succeeded."""
         try:
             async with asyncio.timeout(limit):
                 held = await self._acquire_or_renew()
-        except (ApiError, TransportError, TimeoutError, msgspec.MsgspecError) as error:
-            log.warning("lease %s: %s", self._name(), str(error) or type(error).__name__)
+        except (ApiError, TransportError, TimeoutError, msgspec.MsgspecError) as exc:
+            log.warning("lease %s: %s", self._name(), str(exc) or type(exc).__name__)
             held = False
-        if held:
-            # Counted from before the request: the server, and all others, can only have seen it later.
-            self._held_until = started + self._settings.renew_deadline
         self._report()
         return held
 
     async def _acquire_or_renew(self) -> bool:
-        if self.leader == self._me and self._valid() and self._lease is not None:
+        if self.leader == self._identity and self._valid() and self._lease is not None:
             try:
                 await self._update(self._record(self._seen))
                 return True
-            except ApiError as error:
-                log.info("lease %s: the optimistic update failed, reading it: %s", self._name(), error)
+            except ApiError as exc:
+                log.info("lease %s: the optimistic update failed, reading it: %s", self._name(), exc)
         try:
-            body = await self._session.request("GET", self._path, within=self._settings.renew_deadline)
-        except ApiError as error:
-            if not error.is_not_found:
+            body = await self._request("GET", self._path)
+        except ApiError as exc:
+            if not exc.is_not_found:
                 raise
+            if self._held_by_another():  # its holder does not know yet that it was deleted
+                return False
             await self._create()
             return True
         lease = _leases.decode(body)
@@ -218,24 +264,24 @@ class LeaderElector:
         spec = lease.spec or _Spec()
         if spec != self._seen:
             self._observe(spec)
-        if spec.holder_identity and spec.holder_identity != self._me and self._valid():
+        if self._held_by_another():
             return False
         await self._update(self._record(spec))
         return True
 
     def _record(self, old: _Spec | None) -> _Spec:
-        """The lease as we would hold it from now on."""
+        """Return the spec that acquires or renews the lease now."""
         now = micro_time(self._now())
         spec = _Spec(
-            holder_identity=self._me,
-            lease_duration_seconds=int(self._settings.lease_duration),
+            holder_identity=self._identity,
+            lease_duration_seconds=self._duration,
             acquire_time=now,
             renew_time=now,
             lease_transitions=0,
         )
         if old is not None:
             transitions = old.lease_transitions or 0
-            if old.holder_identity == self._me:
+            if old.holder_identity == self._identity:
                 spec.acquire_time, spec.lease_transitions = old.acquire_time or now, transitions
             else:
                 spec.lease_transitions = transitions + 1
@@ -244,29 +290,31 @@ class LeaderElector:
     async def _create(self) -> None:
         spec = self._record(None)
         meta = {"name": self._settings.name, "namespace": self._settings.namespace}
-        await self._write("POST", self._collection, _Lease(metadata=self._noted(meta), spec=spec), spec)
+        await self._write("POST", self._collection, _Lease(metadata=self._with_annotations(meta), spec=spec), spec)
 
     async def _update(self, spec: _Spec) -> None:
-        """Write the lease as last read: the server refuses if another one was faster."""
+        """Update the lease at its last known resourceVersion. A concurrent update causes a conflict."""
         if self._lease is None:
             raise RuntimeError("the lease was never read")
-        await self._write("PUT", self._path, _Lease(metadata=self._noted(self._lease.metadata), spec=spec), spec)
+        await self._write(
+            "PUT", self._path, _Lease(metadata=self._with_annotations(self._lease.metadata), spec=spec), spec
+        )
 
-    def _noted(self, meta: dict[str, Any]) -> dict[str, Any]:
-        notes = self._annotations()
-        return {**meta, "annotations": {**(meta.get("annotations") or {}), **notes}} if notes else meta
+    def _with_annotations(self, meta: dict[str, Any]) -> dict[str, Any]:
+        annotations = self._annotations()
+        return {**meta, "annotations": {**(meta.get("annotations") or {}), **annotations}} if annotations else meta
 
     async def _write(self, method: str, path: str, lease: _Lease, spec: _Spec) -> None:
         body = msgspec.json.encode(lease)
-        answer = await self._session.request(method, path, body=body, within=self._settings.renew_deadline)
-        self._lease = _leases.decode(answer)
+        response = await self._request(method, path, body)
+        self._lease = _leases.decode(response)
         self._observe(spec)
 
     async def _release_once(self) -> None:
-        body = await self._session.request("GET", self._path, within=self._settings.renew_deadline)
+        body = await self._request("GET", self._path)
         lease = self._lease = _leases.decode(body)
         old = lease.spec or _Spec()
-        if old.holder_identity != self._me:
+        if old.holder_identity != self._identity:
             self._observe(old)
             return
         now = micro_time(self._now())
@@ -285,10 +333,13 @@ class LeaderElector:
         self._seen_at = asyncio.get_running_loop().time()
 
     def _valid(self) -> bool:
-        """Whether the lease, as we last saw it change, still runs."""
+        """Return whether the lease is unexpired, counting from its last observed change."""
         if self._seen is None:
             return False
         return asyncio.get_running_loop().time() < self._seen_at + (self._seen.lease_duration_seconds or 0)
+
+    def _held_by_another(self) -> bool:
+        return self.leader not in ("", self._identity) and self._valid()
 
     def _report(self) -> None:
         if self.leader != self._reported:

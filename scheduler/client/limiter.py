@@ -1,4 +1,4 @@
-"""The client's own limit on requests: the token bucket of ``clientConnection.qps`` and ``burst``."""
+"""Client-side rate limiting for ``clientConnection.qps`` and ``burst``."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ __all__ = ["RateLimiter"]
 
 
 class RateLimiter:
-    """At most ``burst`` requests at once and ``qps`` a second over time, in order of arrival.
+    """A FIFO token bucket that holds ``burst`` tokens and refills at ``qps`` per second.
 
-    Not to be built with ``qps <= 0``, which means no limit: see ``RateLimiter.of``.
+    ``qps`` must be positive. Use ``RateLimiter.of`` if the limit may be disabled.
     """
 
     def __init__(self, qps: float, burst: int) -> None:
@@ -21,11 +21,11 @@ class RateLimiter:
 
     @classmethod
     def of(cls, qps: float, burst: int) -> RateLimiter | None:
-        """A limiter, or None where the configuration asks for none (zero or negative qps)."""
+        """Return a limiter, or None if ``qps`` is zero or negative, which disables the limit."""
         return cls(qps, burst) if qps > 0 else None
 
     def reserve(self, now: float) -> float:
-        """Take a token at the time ``now`` (seconds); answer how long to wait until it is there."""
+        """Reserve a token at time ``now`` (seconds), and return the seconds until it is available."""
         if self._stamp is not None:
             self._tokens = min(self._burst, self._tokens + (now - self._stamp) * self._qps)
         self._stamp = now
@@ -33,20 +33,20 @@ class RateLimiter:
         return max(0.0, -self._tokens / self._qps)
 
     def take(self, now: float) -> bool:
-        """Take a token at the time ``now`` if it is there; whether it was."""
+        """Take a token at time ``now``. Return False if none is available."""
         if self.reserve(now) == 0.0:
             return True
-        self.give_back()
+        self.refund()
         return False
 
-    def give_back(self) -> None:
+    def refund(self) -> None:
         """Return a token that was not used."""
         self._tokens += 1.0
 
     async def pause(self, delay: float) -> None:
-        """Wait for the token that was taken. A wait that is cancelled gives it back."""
+        """Wait for a reserved token. Cancellation returns the token to the bucket."""
         try:
             await asyncio.sleep(delay)
         except asyncio.CancelledError:
-            self.give_back()
+            self.refund()
             raise

@@ -1,7 +1,7 @@
-"""A cluster inside this process: what ``simulate`` and fast tests run on, with the interfaces of a real one.
+"""An in-memory cluster with the interfaces of a real one, for ``simulate`` and fast tests.
 
-Objects are kept as they are given, by kind. Every change is delivered to the informers before the call that
-made it returns. There is no network, no waiting, and no controller: nothing happens but what is asked for.
+Objects are stored as given, by kind. Each change is delivered to the informers before the call that made it returns.
+There is no network, latency or controller, so objects change only through explicit calls.
 """
 
 from __future__ import annotations
@@ -15,12 +15,15 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from scheduler.api.conditions import is_terminating
+from scheduler.api.kinds import manifest_of
 from scheduler.api.objects import PodCondition
+from scheduler.api.resources import CustomObject
 from scheduler.client.errors import ApiError, BindConflictError, PodGoneError
 from scheduler.client.informer import Informer, KeepPolicy
 from scheduler.client.interface import EventSink, Source, Writer
 from scheduler.client.kinds import PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, PODS, Selection
 from scheduler.client.kinds import resource as resource_for
+from scheduler.client.memory_requests import apply_request
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Sequence
@@ -28,12 +31,13 @@ if TYPE_CHECKING:
     from scheduler.api.objects import PersistentVolume, PersistentVolumeClaim, PodStatus
     from scheduler.client.interface import Event
     from scheduler.client.kinds import Key, Resource, T
+    from scheduler.client.objectwriter import Manifest, ObjectRequest
 
 __all__ = ["MemoryCluster", "MemoryWriter"]
 
 
 class MemoryCluster(Source, EventSink):
-    """Objects, their informers (``interface.Source``), and synchronous writes as the API server would do them."""
+    """An object store with informers (``interface.Source``) and synchronous writes that mimic the API server."""
 
     def __init__(self, objects: Iterable[Any] = (), *, now: Callable[[], float] = time.time) -> None:
         self._now = now
@@ -56,20 +60,25 @@ class MemoryCluster(Source, EventSink):
         selection: Selection[T] | None = None,
         keep: KeepPolicy | None = None,
         optional: bool = False,  # noqa: ARG002 (this cluster has every resource)
+        isolated: bool = False,  # noqa: ARG002
     ) -> Informer[T]:
-        """The informer of a resource; see ``interface.Source``. It is empty until ``sync`` is called."""
+        """Return the informer of a resource; see ``interface.Source``. It is empty until ``sync`` is called."""
         path = resource.path()
         if path not in self._informers:
             informer = Informer(resource, keep or KeepPolicy.WHOLE)
             self._informers[path] = (informer, selection or Selection())
         return self._informers[path][0]
 
+    def remove(self, resource: Resource[T]) -> None:
+        """Discard the informer of a resource; see ``interface.Source``."""
+        del self._informers[resource.path()]
+
     async def wait_for_sync(self, within: float) -> None:  # noqa: ARG002 (there is nothing to wait for)
-        """Deliver what exists to all informers; see ``interface.Source``."""
+        """Deliver the existing objects to all informers; see ``interface.Source``."""
         self.sync()
 
     def sync(self) -> None:
-        """Deliver what exists to the informers that have not had it. Handlers are to be added before."""
+        """Deliver the existing objects to the informers that have not synced. Add handlers first."""
         for path, (informer, selection) in list(self._informers.items()):
             if not informer.has_synced:
                 informer.begin_replace()
@@ -79,21 +88,21 @@ class MemoryCluster(Source, EventSink):
                 informer.end_replace()
 
     def get(self, resource: Resource[T], namespace: str, name: str) -> T | None:
-        """One object, or None."""
+        """Return the object, or None if it does not exist."""
         found: T | None = self._objects.get(resource.path(), {}).get((namespace, name))
         return found
 
     def list(self, resource: Resource[T]) -> list[T]:
-        """All objects of a resource, in the order of their coming."""
+        """Return all objects of a resource, in creation order."""
         return [*self._objects.get(resource.path(), {}).values()]
 
     # Writing.
 
     def put(self, obj: T) -> T:
-        """Create the object, or replace the one of its name; answer it as stored.
+        """Create or replace an object, and return the stored copy.
 
-        What the API server would give it is given: a resource version, and where they are missing a uid, a
-        time of creation and the namespace "default".
+        Like the API server, this assigns a resource version and fills in a missing UID, creation timestamp and
+        namespace ("default").
         """
         resource = resource_for(type(obj))
         meta = obj.metadata
@@ -110,22 +119,34 @@ class MemoryCluster(Source, EventSink):
                 resource_version=str(self._version),
             ),
         )
+        if isinstance(stored, CustomObject):  # its views have the previous metadata
+            stored = msgspec.structs.replace(stored, views={})
         self._objects.setdefault(resource.path(), {})[(namespace, meta.name)] = stored
         self._deliver(resource.path(), old, stored)
         return stored
 
     def delete(self, resource: Resource[T], namespace: str, name: str) -> T | None:
-        """Remove an object and answer its last state; None if there was none."""
+        """Remove an object and return its last state, or None if it did not exist."""
         old: T | None = self._objects.get(resource.path(), {}).pop((namespace, name), None)
         if old is not None:
             self._version += 1
             self._deliver(resource.path(), old, None)
         return old
 
+    def send(self, request: ObjectRequest) -> Manifest:
+        """Apply a request for any object and return the response. Raises ApiError."""
+        old = self.get(request.resource, request.namespace, request.name)
+        new = apply_request(request, old, suffix=f"{self._version:05x}")
+        if new is None:
+            self.delete(request.resource, request.namespace, request.name)
+            return {}
+        unchanged = new is old
+        return manifest_of(new if unchanged else self.put(new))
+
     def bind(self, namespace: str, name: str, uid: str, node: str) -> None:
         """Bind a pod, or raise PodGoneError or BindConflictError.
 
-        As the Binding subresource does it (pkg/registry/core/pod/storage/storage.go).
+        Follows the Binding subresource (pkg/registry/core/pod/storage/storage.go).
         """
         pod = self.get(PODS, namespace, name)
         if pod is None:
@@ -133,15 +154,15 @@ class MemoryCluster(Source, EventSink):
         found = pod.metadata.uid
         if uid and found != uid:
             raise PodGoneError(f"Precondition failed: UID in precondition: {uid}, UID in object meta: {found}")
-        problem = ""
+        reason = ""
         if is_terminating(pod):
-            problem = f"pod {name} is being deleted, cannot be assigned to a host"
+            reason = f"pod {name} is being deleted, cannot be assigned to a host"
         elif pod.spec.node_name:
-            problem = f'pod {name} is already assigned to node "{pod.spec.node_name}"'
+            reason = f'pod {name} is already assigned to node "{pod.spec.node_name}"'
         elif pod.spec.scheduling_gates:
-            problem = f"pod {name} has non-empty .spec.schedulingGates"
-        if problem:
-            raise BindConflictError(f'Operation cannot be fulfilled on pods/binding "{name}": {problem}')
+            reason = f"pod {name} has non-empty .spec.schedulingGates"
+        if reason:
+            raise BindConflictError(f'Operation cannot be fulfilled on pods/binding "{name}": {reason}')
         scheduled = PodCondition(type="PodScheduled", status="True", last_transition_time=self._timestamp())
         status = _with_conditions(pod.status, [scheduled])
         status = msgspec.structs.replace(status, nominated_node_name="")
@@ -156,7 +177,7 @@ class MemoryCluster(Source, EventSink):
         conditions: Sequence[PodCondition] = (),
         nominated_node_name: str | None = None,
     ) -> None:
-        """Set conditions and nomination of a pod that exists and is not bound; else do nothing."""
+        """Set a pod's conditions and nominated node. Do nothing if the pod is deleted, replaced or bound."""
         pod = self.get(PODS, namespace, name)
         if pod is None or pod.metadata.uid != uid or pod.spec.node_name:
             return
@@ -167,7 +188,7 @@ class MemoryCluster(Source, EventSink):
             self.put(msgspec.structs.replace(pod, status=status))
 
     def set_pod_condition(self, namespace: str, name: str, uid: str, condition: PodCondition) -> bool:
-        """Set a condition of a pod, bound or not; False if it is gone or was replaced."""
+        """Set a condition of a bound or unbound pod. Return False if it was deleted or replaced."""
         pod = self.get(PODS, namespace, name)
         if pod is None or pod.metadata.uid != uid:
             return False
@@ -175,7 +196,7 @@ class MemoryCluster(Source, EventSink):
         return True
 
     def delete_pod(self, namespace: str, name: str, uid: str) -> bool:
-        """Remove a pod at once (there is no kubelet to wait for), unless another one has taken its place."""
+        """Remove a pod immediately, since there is no kubelet. Return False if it was deleted or replaced."""
         pod = self.get(PODS, namespace, name)
         if pod is None or pod.metadata.uid != uid:
             return False
@@ -183,24 +204,24 @@ class MemoryCluster(Source, EventSink):
         return True
 
     def update_volume(self, volume: PersistentVolume) -> PersistentVolume:
-        """Write reference and annotations of a volume of the version that is stored, else raise ApiError."""
+        """Write a volume's claimRef and annotations. Raises ApiError if it is missing or its version differs."""
         stored = self._stored(PERSISTENT_VOLUMES, volume)
         spec = msgspec.structs.replace(stored.spec, claim_ref=volume.spec.claim_ref)
         return self.put(msgspec.structs.replace(_annotated(stored, volume), spec=spec))
 
     def update_claim(self, claim: PersistentVolumeClaim) -> PersistentVolumeClaim:
-        """Write annotations of a claim of the version that is stored, else raise ApiError."""
+        """Write a claim's annotations. Raises ApiError if it is missing or its version differs."""
         return self.put(_annotated(self._stored(PERSISTENT_VOLUME_CLAIMS, claim), claim))
 
     def create_event(self, event: Event) -> None:
-        """Keep the event in ``events``."""
+        """Append the event to ``events``."""
         self.events.append(event)
 
     def patch_event(self, event: Event) -> None:
         """Replace the event of this name in ``events``, or add it."""
-        for place, known in enumerate(self.events):
+        for index, known in enumerate(self.events):
             if (known.namespace, known.name) == (event.namespace, event.name):
-                self.events[place] = event
+                self.events[index] = event
                 return
         self.events.append(event)
 
@@ -210,8 +231,8 @@ class MemoryCluster(Source, EventSink):
         if found is None:
             raise ApiError(404, "NotFound", f'{plural} "{meta.name}" not found')
         if found.metadata.resource_version != meta.resource_version:
-            problem = "the object has been modified; please apply your changes to the latest version and try again"
-            message = f'Operation cannot be fulfilled on {plural} "{meta.name}": {problem}'
+            reason = "the object has been modified; please apply your changes to the latest version and try again"
+            message = f'Operation cannot be fulfilled on {plural} "{meta.name}": {reason}'
             raise ApiError(409, "Conflict", message)
         return found
 
@@ -222,7 +243,7 @@ class MemoryCluster(Source, EventSink):
         return self._second[1]
 
     def _deliver(self, path: str, old: Any, new: Any) -> None:
-        """Tell the informer. Changes made by handlers are delivered after the one that they answer to."""
+        """Notify the informer. Changes made by handlers are delivered after the change that triggered them."""
         self._deltas.append((path, old, new))
         if self._delivering:
             return
@@ -245,7 +266,7 @@ class MemoryCluster(Source, EventSink):
 
 
 class MemoryWriter(Writer):
-    """The write side of a MemoryCluster (``interface.Writer``): the same writes, as coroutines where those are."""
+    """Adapts a MemoryCluster's synchronous writes to ``interface.Writer``."""
 
     def __init__(self, cluster: MemoryCluster) -> None:
         self._cluster = cluster
@@ -255,7 +276,7 @@ class MemoryWriter(Writer):
         self._cluster.bind(namespace, name, uid, node)
 
     def bind_soon(self, namespace: str, name: str, uid: str, node: str, told: Callable[[bool], None]) -> bool:
-        """No: there is no answer to wait for; see ``interface.Writer``."""
+        """Return False, so that the caller uses ``bind``; see ``interface.Writer``."""
         del namespace, name, uid, node, told
         return False
 
@@ -263,7 +284,7 @@ class MemoryWriter(Writer):
         self, namespace: str, name: str, uid: str, condition: PodCondition, *, present: Sequence[str] = ()
     ) -> bool:
         """Set a pod's condition; see ``interface.Writer``."""
-        del present  # order is kept anyway
+        del present  # the cluster always preserves the order
         return self._cluster.set_pod_condition(namespace, name, uid, condition)
 
     async def delete_pod(self, namespace: str, name: str, uid: str) -> bool:
@@ -271,10 +292,10 @@ class MemoryWriter(Writer):
         return self._cluster.delete_pod(namespace, name, uid)
 
     def pending_status(self, uid: str) -> None:
-        """Nothing is ever under way; see ``interface.Writer``."""
+        """Return None, because writes are synchronous; see ``interface.Writer``."""
 
     async def status_written(self, uid: str) -> None:
-        """Nothing is ever under way; see ``interface.Writer``."""
+        """Return immediately, because writes are synchronous; see ``interface.Writer``."""
 
     def patch_pod_status(
         self,
@@ -290,6 +311,10 @@ class MemoryWriter(Writer):
             namespace, name, uid, conditions=conditions, nominated_node_name=nominated_node_name
         )
 
+    async def send(self, request: ObjectRequest) -> Manifest:
+        """Apply a request for any object; see ``interface.Writer``."""
+        return self._cluster.send(request)
+
     async def update_volume(self, volume: PersistentVolume) -> PersistentVolume:
         """Reserve a volume; see ``interface.Writer``."""
         return self._cluster.update_volume(volume)
@@ -299,22 +324,22 @@ class MemoryWriter(Writer):
         return self._cluster.update_claim(claim)
 
     def create_event(self, event: Event) -> None:
-        """Keep an event; see ``interface.EventSink``."""
+        """Store an event; see ``interface.EventSink``."""
         self._cluster.create_event(event)
 
     def patch_event(self, event: Event) -> None:
-        """Keep a series; see ``interface.EventSink``."""
+        """Store an event's series; see ``interface.EventSink``."""
         self._cluster.patch_event(event)
 
 
 def _with_conditions(status: PodStatus, conditions: Sequence[PodCondition]) -> PodStatus:
-    kept = {condition.type: condition for condition in status.conditions}
+    by_type = {condition.type: condition for condition in status.conditions}
     for condition in conditions:
-        known = kept.get(condition.type)
+        known = by_type.get(condition.type)
         if condition.last_transition_time is None and known is not None:
             condition = msgspec.structs.replace(condition, last_transition_time=known.last_transition_time)
-        kept[condition.type] = condition
-    return msgspec.structs.replace(status, conditions=tuple(kept.values()))
+        by_type[condition.type] = condition
+    return msgspec.structs.replace(status, conditions=tuple(by_type.values()))
 
 
 def _annotated(stored: T, wanted: T) -> T:

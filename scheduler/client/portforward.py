@@ -1,8 +1,8 @@
-"""A port of a pod, reached through the API server with nothing but the right to forward ports.
+"""Port forwarding to a pod through the API server. It needs only the pods/portforward permission.
 
-A WebSocket to pods/portforward with the subprotocol v4.channel.k8s.io, which every API server passes on to the
-kubelet and the container runtime (k8s.io/cri-streaming/pkg/streaming/portforward/websocket.go): binary messages whose
-first byte is the channel, 0 for data and 1 for what went wrong. On both, the first message repeats the port.
+The connection is a WebSocket with the subprotocol v4.channel.k8s.io, which every API server proxies to the kubelet and
+the container runtime (k8s.io/cri-streaming/pkg/streaming/portforward/websocket.go). The first byte of each binary
+message is its channel: 0 for data and 1 for errors. The first message on each channel repeats the port number.
 """
 
 from __future__ import annotations
@@ -16,8 +16,8 @@ import aiohttp
 from yarl import URL
 
 from scheduler.client.errors import ApiError, TransportError
-from scheduler.client.http import Session
-from scheduler.version import __version__
+from scheduler.client.transport.aiohttp_session import aiohttp_session
+from scheduler.client.transport.session import Session
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator
@@ -29,18 +29,17 @@ __all__ = ["Forward", "ForwardError", "forward"]
 _PROTOCOL: Final = "v4.channel.k8s.io"
 _DATA, _ERROR = 0, 1
 _PORT_SIZE: Final = 2
-_PIECE: Final = 2**15
-_MOST_AT_ONCE: Final = 2**24
-_UNAUTHORIZED: Final = 401
+_CHUNK_SIZE: Final = 2**15
+_MAX_MESSAGE_SIZE: Final = 2**24
 _BAD_REQUEST: Final = 400
 
 
 class ForwardError(Exception):
-    """The port can't be reached, or no more; says why in the words of whoever refused."""
+    """The port is unreachable or the connection broke. The message includes the peer's error, if any."""
 
 
 class Forward:
-    """A connection to the port."""
+    """A forwarded connection to a pod's port."""
 
     def __init__(self, socket: aiohttp.ClientWebSocketResponse[bool]) -> None:
         self._socket = socket
@@ -49,28 +48,28 @@ class Forward:
     async def send(self, data: bytes) -> None:
         """Send bytes. Raises ForwardError."""
         try:
-            for start in range(0, len(data), _PIECE):
-                await self._socket.send_bytes(bytes((_DATA,)) + data[start : start + _PIECE])
-        except (aiohttp.ClientError, OSError) as problem:
-            raise ForwardError(f"the forward has ended: {problem}") from problem
+            for start in range(0, len(data), _CHUNK_SIZE):
+                await self._socket.send_bytes(bytes((_DATA,)) + data[start : start + _CHUNK_SIZE])
+        except (aiohttp.ClientError, OSError) as exc:
+            raise ForwardError(f"port forwarding ended: {exc}") from exc
 
     async def receive(self) -> bytes:
-        """The next bytes; b"" once there are no more. Raises ForwardError with what the far side says went wrong."""
+        """Return the next bytes, or b"" at the end. Raises ForwardError with the peer's error message."""
         while True:
             message = await self._socket.receive()
             if message.type is aiohttp.WSMsgType.BINARY:
-                if data := self._taken(message.data):
+                if data := self._payload(message.data):
                     return data
             elif message.type in (aiohttp.WSMsgType.CLOSE, aiohttp.WSMsgType.CLOSING, aiohttp.WSMsgType.CLOSED):
                 return b""
             else:
-                raise ForwardError(f"the forward has broken: {message.data or message.type.name}")
+                raise ForwardError(f"port forwarding failed: {message.data or message.type.name}")
 
-    def _taken(self, message: bytes) -> bytes:
-        """The bytes of a message on the data channel."""
+    def _payload(self, message: bytes) -> bytes:
+        """Return the payload of a data message. Raises ForwardError for an error message or an unknown channel."""
         channel = message[0] if message else _DATA
         if channel not in self._unread:
-            raise ForwardError(f"the forward has broken: there is no channel {channel}")
+            raise ForwardError(f"port forwarding failed: there is no channel {channel}")
         port = self._unread[channel]
         content = message[1 + port :]
         self._unread[channel] = max(0, port - (len(message) - 1))
@@ -83,56 +82,37 @@ class Forward:
 async def forward(
     connection: Connection, namespace: str, pod: str, port: int, *, within: float = 15.0
 ) -> AsyncIterator[Forward]:
-    """A connection to a port of a pod, which must be made `within` seconds.
+    """Connect to a pod's port `within` seconds, and yield the connection.
 
-    Raises ApiError where the API server refuses, TransportError where it can't be reached, ForwardError for all else.
+    Raises ApiError if the API server rejects the request, TransportError if it is unreachable, else ForwardError.
     """
     path = f"/api/v1/namespaces/{quote(namespace, safe='')}/pods/{quote(pod, safe='')}/portforward?ports={port}"
-    connector = aiohttp.TCPConnector(ssl=connection.ssl or True)
-    async with aiohttp.ClientSession(connector=connector, trust_env=False, cookie_jar=aiohttp.DummyCookieJar()) as http:
+    url = URL(connection.base_url + path, encoded=True)
+    async with aiohttp_session(connection) as http:
         try:
             async with asyncio.timeout(within):
-                socket = await _opened(http, connection, path)
-        except aiohttp.WSServerHandshakeError as problem:
-            raise await _refusal(connection, path, problem) from problem
-        except (aiohttp.ClientError, OSError, TimeoutError) as problem:
-            told = str(problem) or type(problem).__name__
-            raise TransportError(f"no connection to {connection.base_url}: {told}") from problem
+                socket = await http.ws_connect(url, protocols=(_PROTOCOL,), max_msg_size=_MAX_MESSAGE_SIZE)
+        except aiohttp.WSServerHandshakeError as exc:
+            raise await _handshake_error(connection, path, exc) from exc
+        except (aiohttp.ClientError, OSError, TimeoutError) as exc:
+            message = str(exc) or type(exc).__name__
+            raise TransportError(f"no connection to {connection.base_url}: {message}") from exc
         try:
             if socket.protocol != _PROTOCOL:
-                raise ForwardError(f"the API server does not speak {_PROTOCOL}")
+                raise ForwardError(f"the API server does not support {_PROTOCOL}")
             yield Forward(socket)
         finally:
             await socket.close()
 
 
-async def _opened(
-    http: aiohttp.ClientSession, connection: Connection, path: str
-) -> aiohttp.ClientWebSocketResponse[bool]:
-    for renew in (False, True):
-        try:
-            return await http.ws_connect(
-                URL(connection.base_url + path, encoded=True),
-                protocols=(_PROTOCOL,),
-                headers={"User-Agent": f"berth/{__version__}", **await connection.authorize(renew=renew)},
-                proxy=connection.proxy,
-                server_hostname=connection.server_hostname,
-                max_msg_size=_MOST_AT_ONCE,
-            )
-        except aiohttp.WSServerHandshakeError as problem:
-            if problem.status != _UNAUTHORIZED or renew:
-                raise
-    raise RuntimeError("unreachable")
-
-
-async def _refusal(connection: Connection, path: str, problem: aiohttp.WSServerHandshakeError) -> Exception:
-    """What the API server says about it to a request that asks for no upgrade: aiohttp drops a refusal's text."""
+async def _handshake_error(connection: Connection, path: str, error: aiohttp.WSServerHandshakeError) -> Exception:
+    """Return the error for a failed handshake. aiohttp drops the body, so repeat the request without an upgrade."""
     async with Session(connection, qps=0) as session:
         try:
             await session.request("GET", path, within=10.0)
-        except ApiError as told:
-            if told.status != _BAD_REQUEST:
-                return told
+        except ApiError as exc:
+            if exc.status != _BAD_REQUEST:
+                return exc
         except TransportError:
             pass
-    return ForwardError(f"the API server answered with status {problem.status} ({problem.message})")
+    return ForwardError(f"the API server responded with status {error.status} ({error.message})")

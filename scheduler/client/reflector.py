@@ -1,7 +1,10 @@
-"""Keeps an informer equal to one resource of the API server: list, watch, resume, and list anew when it must.
+"""Keeps an informer in sync with one API resource by listing, watching, resuming and relisting.
 
-The initial list is streamed as watch events where the server offers that, else read by pages. A list never
-resets the informer: what it holds is merged and what it lacks is removed, so that handlers see a difference.
+A list is streamed as watch events if the server supports that, and paginated otherwise. It never resets the informer:
+listed objects are merged and missing ones are removed, so handlers see only the differences.
+
+A quiet watch looks like a dead one, and a proxy may acknowledge TCP keepalives and HTTP/2 pings for both. Watches are
+therefore short: the API server must end each on time, which tests the whole path.
 """
 
 from __future__ import annotations
@@ -9,14 +12,16 @@ from __future__ import annotations
 import asyncio
 import logging
 import random
+import time
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Generic, NoReturn
-from urllib.parse import urlencode
 
 from scheduler.client.backoff import Backoff
-from scheduler.client.errors import ApiError, StreamError, TransportError
+from scheduler.client.errors import ApiError, ConnectError, StreamError, TransportError
 from scheduler.client.kinds import Selection, T
+from scheduler.client.listing import Lister
 from scheduler.client.wire import GarbageError, ObjectReader, Unreadable
+from scheduler.config.timeouts import RECONCILE_PERIOD
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -24,53 +29,61 @@ if TYPE_CHECKING:
 
     import msgspec
 
-    from scheduler.client.http import Session
     from scheduler.client.informer import Informer
     from scheduler.client.kinds import Resource
-    from scheduler.client.lines import LineStream
+    from scheduler.client.transport.lines import LineStream
+    from scheduler.client.transport.session import Session
     from scheduler.client.wire import Change
 
 __all__ = ["OnMalformed", "Reflector", "WatchSettings"]
 
 log = logging.getLogger(__name__)
 
-#: Called with the resource's plural and the object's name for everything that could not be read.
+#: Called with the resource's plural and the object's name for each undecodable object or watch line.
 OnMalformed: TypeAlias = "Callable[[str, str], None]"
 
-#: A stream that ends within this many seconds, having said nothing, did not work (client-go's "very short
-#: watch").
+#: A watch that ends without an event within this many seconds has failed (client-go's "very short watch").
 _SHORT = 1.0
-#: So many such streams in a row, and the resource version is held to be stale.
+#: The number of consecutive such watches after which the resource version is considered stale.
 _EMPTY_BEFORE_RELIST = 3
-#: Refusals of a streamed list that mean that the server does not offer it (to us).
-_NO_STREAMED_LIST = frozenset({400, 403, 404, 405, 422})
+#: Duration in seconds of the first watch after an interruption. Its prompt end shows that the path works again.
+_PROBE = 1
+#: Longest delay in seconds before reconnecting. Unlike a list, resuming a watch costs the server very little.
+_RECONNECT_CAP = 3.0
 
 
 @dataclass(frozen=True, slots=True)
 class WatchSettings:
-    """How lists and watches are read. All times in seconds.
+    """Settings for lists and watches. Times are in seconds.
 
-    A watch is asked to end after ``shortest`` to ``longest``, is given up ``margin`` after that, and counts
-    as dead after ``idle`` without a byte (the server sends a bookmark about every minute). After ``slice`` of
-    reading without a pause other tasks get their turn.
+    A watch's server-side timeout is between ``shortest`` and ``longest``, and a streamed list's is ``list_timeout``.
+    Either is considered dead ``margin`` after its timeout, or after ``idle`` without data. The reflector yields to
+    other tasks after reading for ``slice``. A cache is stale if its watch has not been known to work for
+    ``stale_after``. It is compared with the API server about every ``reconcile_period`` (0 disables this).
     """
 
-    shortest: float = 300.0
-    longest: float = 600.0
-    margin: float = 30.0
-    idle: float = 180.0
+    shortest: float = 10.0
+    longest: float = 20.0
+    margin: float = 10.0
+    idle: float = 30.0
     page_size: int = 500
     page_timeout: float = 60.0
     slice: float = 0.005
     backoff_base: float = 0.8
     backoff_cap: float = 30.0
+    list_timeout: float = 600.0
+    stale_after: float = 30.0
+    reconcile_period: float = RECONCILE_PERIOD
 
 
 class Reflector(Generic[T]):
-    """Feeds ``informer`` from the API server for as long as ``run`` is awaited.
+    """Updates ``informer`` from the API server while ``run`` is running.
 
-    ``run`` never returns: trouble with the server is logged and retried. It raises only what the informer's
-    handlers raise, and what is wrong in this module.
+    ``run`` never returns. Server and network errors are logged and retried; only exceptions from the informer's
+    handlers and from bugs in this module propagate.
+
+    ``lists_started`` counts list attempts. ``drained_at`` is the start (``time.monotonic``) of the latest watch that
+    ran to its end without a change: the server had no older event left to send.
     """
 
     def __init__(
@@ -88,149 +101,212 @@ class Reflector(Generic[T]):
         self._session = session
         self._resource = resource
         self._informer = informer
-        self._selection = selection or Selection()
+        self.lister = Lister(session, resource, selection or Selection())
         self._optional = optional
         self._settings = settings or WatchSettings()
         self._on_malformed = on_malformed
         self._rng = rng or random.Random()
         self._reader = ObjectReader(resource)
         self._backoff = Backoff(self._settings.backoff_base, self._settings.backoff_cap, rng=self._rng)
+        reconnect_cap = min(self._settings.backoff_cap, _RECONNECT_CAP)
+        self._reconnect_backoff = Backoff(self._settings.backoff_base, reconnect_cap, rng=self._rng)
         self._version = ""
         self._streamed_list = True
         self._empty = 0
         self._expiries = 0
         self._garbage_at: str | None = None
         self._slice_end = 0.0
-        self._problem = "no answer yet"
+        self._last_error = "no response yet"
+        self._healthy_at = self._changed_at = time.monotonic()
+        self._absent = False
+        self._probe_next = False
+        self._relist_requested = False
+        self._listed = asyncio.Event()
+        self._interruption: asyncio.Timeout | None = None
+        self.lists_started = 0
+        self.drained_at = 0.0
 
     @property
     def problem(self) -> str:
-        """Why the last attempt failed; empty while all is well."""
-        return self._problem
+        """The error message of the last attempt, or "" if it succeeded."""
+        return self._last_error
 
     @property
     def resource_version(self) -> str:
-        """The version up to which the informer is complete; empty while that is not known."""
+        """The resource version up to which the informer is complete, or "" if a list is needed."""
         return self._version
 
+    @property
+    def staleness(self) -> float:
+        """Seconds since the last complete list, watch event or regular end of a watch; 0 for an absent resource."""
+        return 0.0 if self._absent else time.monotonic() - self._healthy_at
+
+    async def relist(self) -> None:
+        """Abandon the current request or backoff, and return once a list started after this call is applied."""
+        self._relist_requested = True
+        self._listed.clear()
+        self._interrupt()
+        await self._listed.wait()
+
+    def reconnect(self) -> None:
+        """Resume the watch on a new connection. Does nothing during a list."""
+        if self._version:
+            self._interrupt()
+
     async def run(self) -> NoReturn:
-        """List and watch for ever."""
+        """List and watch until cancelled."""
         while True:
-            delay = await self._attempt()
-            if delay > 0:
-                await asyncio.sleep(delay)
+            if self._relist_requested:
+                self._relist_requested, self._version = False, ""
+            interruption = self._interruption = asyncio.timeout(None)
+            try:
+                async with interruption:
+                    await asyncio.sleep(await self._attempt())
+            except TimeoutError:
+                if not interruption.expired():
+                    raise
+            finally:
+                self._interruption = None
+
+    def _interrupt(self, after: float = 0.0) -> None:
+        """Cancel the current attempt in ``after`` seconds, unless it is due to be cancelled sooner."""
+        interruption = self._interruption
+        if interruption is not None and not interruption.expired():
+            when = asyncio.get_running_loop().time() + after
+            interruption.reschedule(min(when, interruption.when() or when))
 
     async def _attempt(self) -> float:
-        """One list, where needed, and one watch to its end. Answers how long to wait before the next."""
-        loop = asyncio.get_running_loop()
-        started = loop.time()
+        """Read one paginated list or one watch to its end, and return the delay before the next attempt."""
+        started = time.monotonic()
         try:
             if not self._version and not self._streamed_list:
                 await self._list_pages()
-            heard = await self._watch()
-        except ApiError as error:
-            return self._refused(error)
-        except (TransportError, StreamError, GarbageError) as error:
-            return self._failed(error)
-        lasted = loop.time() - started
-        if heard:
-            self._empty = 0
-            return 0.0 if lasted >= _SHORT else self._backoff.next()
-        if lasted >= _SHORT:
+                return 0.0
+            received = await self._watch()
+        except (ApiError, TransportError, StreamError, GarbageError) as exc:
+            return self._recover(exc, lasted=time.monotonic() - started)
+        if time.monotonic() - started >= _SHORT:
+            self._mark_healthy()
+            self._empty, self._probe_next = 0, False
+            if self._changed_at < started:
+                self.drained_at = started
             return 0.0
+        if received:
+            self._empty = 0
+            return self._backoff.next()
         self._empty += 1
         if self._empty >= _EMPTY_BEFORE_RELIST:
             self._empty, self._version = 0, ""
-        return self._failed(StreamError("the server ended the watch at once, without a word"))
+        return self._failed(StreamError("the server closed the watch immediately, without an event"), self._backoff)
 
-    def _well(self) -> None:
-        """A watch delivers: earlier failures no longer count."""
-        self._problem = ""
+    def _mark_healthy(self) -> None:
+        """Record that the watch works, and reset the error and backoff state."""
+        self._last_error = ""
         self._expiries = 0
         self._backoff.reset()
+        self._reconnect_backoff.reset()
+        self._healthy_at = time.monotonic()
 
-    def _failed(self, error: Exception) -> float:
-        delay = self._backoff.next()
-        self._problem = str(error) or type(error).__name__
-        log.info("watch of %s broke, next attempt in %.1f s: %s", self._resource.plural, delay, self._problem)
+    def _recover(self, error: Exception, *, lasted: float) -> float:
+        """Prepare the next attempt after one that failed, and return the delay before it."""
+        if isinstance(error, ConnectError):
+            return self._failed(error, self._reconnect_backoff)
+        if not self._version and self._streamed_list:
+            self._streamed_list = False
+            log.debug("streamed list of %s failed, using a plain list: %s", self._resource.plural, error)
+            return (error.retry_after or 0.0) if isinstance(error, ApiError) else 0.0
+        if isinstance(error, ApiError):
+            return self._handle_api_error(error)
+        if not self._version:
+            return self._failed(error, self._backoff)
+        if lasted < _SHORT:
+            return self._failed(error, self._reconnect_backoff)
+        # Proxies routinely cut idle connections; that is no reason to back off.
+        self._reconnect_backoff.reset()
+        self._last_error = str(error)
+        log.debug("watch of %s broke after %.1f s, reconnecting: %s", self._resource.plural, lasted, error)
+        return 0.0
+
+    def _failed(self, error: Exception, backoff: Backoff) -> float:
+        delay = backoff.next()
+        self._last_error = str(error) or type(error).__name__
+        log.info("watch of %s broke, next attempt in %.1f s: %s", self._resource.plural, delay, self._last_error)
         return delay
 
-    def _refused(self, error: ApiError) -> float:
-        self._problem = str(error)
+    def _handle_api_error(self, error: ApiError) -> float:
+        self._last_error = str(error)
         if error.is_expired:
-            log.info("watch of %s: version %s is too old, listing anew", self._resource.plural, self._version)
+            log.info("watch of %s: version %s is too old, relisting", self._resource.plural, self._version)
             self._version = ""
             self._expiries += 1
             return 0.0 if self._expiries == 1 else self._backoff.next()
         if error.is_not_found and self._optional:
-            self._informer.begin_replace()
-            self._informer.end_replace()
-            self._problem = ""
+            self._begin_list()
+            self._end_list("")
+            self._absent = True
             return self._settings.backoff_cap * (1.0 + self._rng.random())
-        delay = max(self._backoff.next(), error.retry_after or 0.0)
+        # A load balancer without a backend responds with 5xx, where a direct connection would be refused.
+        backoff = self._reconnect_backoff if self._version and error.outcome_unknown else self._backoff
+        delay = max(backoff.next(), error.retry_after or 0.0)
         log.warning("%s can't be watched, next attempt in %.1f s: %s", self._resource.plural, delay, error)
         return delay
 
+    def _begin_list(self) -> None:
+        self.lists_started += 1
+        self._informer.begin_replace()
+
+    def _end_list(self, version: str) -> None:
+        self._informer.end_replace()
+        self._version, self._last_error, self._absent = version, "", False
+        self._healthy_at = time.monotonic()
+        self._streamed_list = True
+        if not self._relist_requested:  # otherwise this list may be older than the request
+            self._listed.set()
+
     async def _list_pages(self) -> None:
-        """Read the whole list by pages; afterwards ``self._version`` is the version of the list."""
-        informer = self._informer
-        informer.begin_replace()
-        token, limit = "", self._settings.page_size
+        """Apply a paginated list, or an unpaginated one if the continue token expires."""
+        try:
+            await self._apply_pages(self._settings.page_size)
+        except ApiError as exc:
+            if not exc.is_expired:
+                raise
+            await self._apply_pages(0)
+
+    async def _apply_pages(self, limit: int) -> None:
+        self._begin_list()
         clock = asyncio.get_running_loop().time
-        while True:
-            query = {"limit": str(limit)} if limit else {}
-            if token:
-                query["continue"] = token
-            try:
-                body = await self._session.request("GET", self._path(query), within=self._settings.page_timeout)
-            except ApiError as error:
-                if not (error.is_expired and token):
-                    raise
-                # The list has aged away under us: take it in one piece, which can't.
-                token, limit = "", 0
-                informer.begin_replace()
-                continue
-            page = self._reader.page(body)
+        async for page in self.lister.pages(limit, within=self._settings.page_timeout):
             for raw in page.items:
-                self._take("ADDED", self._reader.item(raw), raw)
+                self._apply("ADDED", self._reader.item(raw), raw)
                 if clock() >= self._slice_end:
-                    await self._breathe()
-            token = page.next_token
-            if not token:
-                break
+                    await self._yield_to_loop()
         if not page.resource_version:
             raise StreamError(f"the list of {self._resource.plural} has no resource version")
-        informer.end_replace()
-        self._version = page.resource_version
-        self._streamed_list = True  # the next list may be streamed, unless that is refused again
-        self._problem = ""
+        self._end_list(page.resource_version)
+        self._probe_next = False
 
     async def _watch(self) -> bool:
-        """Watch from the last version, or stream the list first. True if anything was heard."""
+        """Watch from the last version, or stream the list first. Return whether any event arrived."""
         settings = self._settings
-        timeout = settings.shortest + (settings.longest - settings.shortest) * self._rng.random()
         listing = not self._version
-        query = {"watch": "1", "allowWatchBookmarks": "true", "timeoutSeconds": str(max(1, int(timeout)))}
+        query: dict[str, str | int] = {"watch": 1, "allowWatchBookmarks": "true"}
         if listing:
+            duration = settings.list_timeout
             query |= {"sendInitialEvents": "true", "resourceVersionMatch": "NotOlderThan"}
         else:
+            duration = self._rng.uniform(settings.shortest, settings.longest)
             query["resourceVersion"] = self._version
-        opened = self._session.stream(self._path(query), total=timeout + settings.margin, idle=settings.idle)
-        try:
-            async with opened as lines:
-                return await self._read(lines, listing=listing)
-        except ApiError as error:
-            if listing and error.status in _NO_STREAMED_LIST and not error.is_expired:
-                self._streamed_list = False
-                await self._list_pages()
-                return await self._watch()
-            raise
+        query["timeoutSeconds"] = _PROBE if self._probe_next and not listing else max(1, int(duration))
+        self._probe_next = True  # unless this watch ends regularly
+        opened = self._session.stream(self.lister.path(query), total=duration + settings.margin, idle=settings.idle)
+        async with opened as lines:
+            return await self._read(lines, listing=listing)
 
     async def _read(self, lines: LineStream, *, listing: bool) -> bool:
-        heard = False
+        received = False
         clock = asyncio.get_running_loop().time
         if listing:
-            self._informer.begin_replace()
+            self._begin_list()
         while (batch := await lines.read()) is not None:
             for line in batch:
                 change = self._change(line)
@@ -238,34 +314,36 @@ class Reflector(Generic[T]):
                     continue
                 if change.error is not None:
                     raise change.error
-                heard = True
-                self._take(change.kind, change.object, change.raw)
+                received = True
+                self._apply(change.kind, change.object, change.raw)
                 if listing and change.initial_end:
                     listing = False
-                    self._informer.end_replace()
-                    self._problem = ""
+                    self._end_list(change.resource_version)
+                    # The server would end this stream too late. Jitter spreads the handshakes of all resources.
+                    self._interrupt(after=self._rng.uniform(self._settings.shortest, self._settings.longest))
                 elif not listing:
-                    self._well()
-                if not listing and change.resource_version:
-                    self._version = change.resource_version
+                    self._mark_healthy()
+                    self._version = change.resource_version or self._version
+                    if change.object is not None:
+                        self._changed_at = self._healthy_at
                 if clock() >= self._slice_end:
-                    await self._breathe()
-        if listing and heard:
-            raise StreamError("the list's stream ended before the list did")
-        return heard
+                    await self._yield_to_loop()
+        if listing:
+            raise StreamError("the streamed list ended before it was complete")
+        return received
 
     def _change(self, line: bytes) -> Change[T] | None:
-        """Read a line. One that is garbage is asked for again once, and skipped if it comes back as bad."""
+        """Decode a watch line. A malformed line restarts the watch once, and is skipped if it recurs."""
         try:
             return self._reader.change(line)
-        except GarbageError as error:
-            self._malformed("(unreadable line)", f"{error}; it begins with {line[:80]!r}")
-            if self._garbage_at == self._version:
+        except GarbageError as exc:
+            self._malformed("(unreadable line)", f"{exc}; it begins with {line[:80]!r}")
+            if self._version and self._garbage_at == self._version:
                 return None
             self._garbage_at = self._version
             raise
 
-    def _take(self, kind: str, obj: T | Unreadable | None, raw: msgspec.Raw | None) -> None:
+    def _apply(self, kind: str, obj: T | Unreadable | None, raw: msgspec.Raw | None) -> None:
         if obj is None:
             return
         if not isinstance(obj, Unreadable):
@@ -277,22 +355,17 @@ class Reflector(Generic[T]):
         self._malformed(str(obj), obj.problem)
         if kind == "DELETED":
             self._informer.remove(obj.key)
+        elif obj.partial is not None:
+            self._informer.upsert(obj.partial, raw)
         else:
             self._informer.mark_seen(obj.key)
 
-    def _malformed(self, name: str, problem: str) -> None:
-        log.error("%s %s can't be read and is left out: %s", self._resource.plural, name, problem)
+    def _malformed(self, name: str, error: str) -> None:
+        log.error("%s %s cannot be decoded: %s", self._resource.plural, name, error)
         if self._on_malformed is not None:
             self._on_malformed(self._resource.plural, name)
 
-    async def _breathe(self) -> None:
-        """Let other tasks run, now that our time slice is used up."""
+    async def _yield_to_loop(self) -> None:
+        """Yield to other tasks, and start a new time slice."""
         await asyncio.sleep(0)
         self._slice_end = asyncio.get_running_loop().time() + self._settings.slice
-
-    def _path(self, query: dict[str, str]) -> str:
-        if self._selection.field:
-            query["fieldSelector"] = self._selection.field
-        if self._selection.label:
-            query["labelSelector"] = self._selection.label
-        return f"{self._resource.path()}?{urlencode(query)}"

@@ -1,20 +1,24 @@
-"""Bounded concurrency with ranks: whoever matters more goes first."""
+"""A semaphore with priorities, which limits concurrent writes."""
 
 from __future__ import annotations
 
 import asyncio
 from collections import deque
+from contextlib import asynccontextmanager
 from enum import IntEnum
 from typing import TYPE_CHECKING, Final
 
+from scheduler.client.errors import ConnectError
+
 if TYPE_CHECKING:
+    from collections.abc import AsyncIterator
     from contextlib import AbstractAsyncContextManager
 
-__all__ = ["Rank", "Slots"]
+__all__ = ["Rank", "Slots", "acquired_by"]
 
 
 class Rank(IntEnum):
-    """Order in which writes get their turn, the first one first."""
+    """The priority of a write. Lower values go first."""
 
     BIND = 0
     DELETE = 1
@@ -26,9 +30,9 @@ _RANKS: Final = tuple(Rank)
 
 
 class Slots:
-    """At most ``limit`` holders at a time; a freed slot goes to the first of those waiting in the best rank.
+    """Allows ``limit`` concurrent holders. A freed slot goes to the oldest waiter of the highest priority.
 
-    Ranks after the first may hold all slots but ``reserved``, so that a bind need not wait for slow events.
+    ``reserved`` slots are available only to binds, so that a bind need not wait for slow events.
     """
 
     def __init__(self, limit: int, *, reserved: int = 0) -> None:
@@ -41,51 +45,53 @@ class Slots:
 
     @property
     def held(self) -> int:
-        """Slots in use."""
+        """The number of slots in use."""
         return self._held
 
     def slot(self, rank: Rank) -> AbstractAsyncContextManager[None]:
-        """Hold a slot for the length of the block."""
+        """Return a context manager that holds a slot."""
         return _Slot(self, rank)
 
-    def _room(self, rank: Rank) -> bool:
+    def _has_capacity(self, rank: Rank) -> bool:
         return self._held < self._limit - (0 if rank is Rank.BIND else self._reserved)
 
     def take(self, rank: Rank) -> bool:
-        """Take a slot if there is one for this rank at once; then `release` must follow."""
-        free = self._room(rank) and not any(self._waiting[: rank + 1])
+        """Take a slot without waiting, or return False. The caller must `release` a slot that it took."""
+        free = self._has_capacity(rank) and not any(self._waiting[: rank + 1])
         if free:
             self._held += 1
         return free
 
     async def acquire(self, rank: Rank) -> None:
-        """Take a slot, as soon as there is one for this rank; `release` must follow."""
+        """Wait for a slot and take it. The caller must `release` it."""
         if self.take(rank):
             return
-        turn: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        self._waiting[rank].append(turn)
+        waiter: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self._waiting[rank].append(waiter)
         try:
-            await turn
+            await waiter
         except asyncio.CancelledError:
-            if turn.done() and not turn.cancelled():  # the slot was handed over in the same moment
+            if waiter.done() and not waiter.cancelled():  # the slot was granted just before the cancellation
                 self.release()
-            else:
-                self._waiting[rank].remove(turn)
+            elif waiter in self._waiting[rank]:  # `release` may have skipped it already
+                self._waiting[rank].remove(waiter)
             raise
 
     def release(self) -> None:
-        """Give a slot back, and on to whoever waits for it."""
+        """Free a slot, and grant it to the next waiter."""
         self._held -= 1
         if not any(self._waiting):
             return
         for rank, queue in zip(_RANKS, self._waiting, strict=True):
-            while queue and self._room(rank):
-                self._held += 1
-                queue.popleft().set_result(None)
+            while queue and self._has_capacity(rank):
+                waiter = queue.popleft()
+                if not waiter.cancelled():
+                    self._held += 1
+                    waiter.set_result(None)
 
 
 class _Slot:
-    """What `Slots.slot` gives; a generator would take several times as long."""
+    """The context manager of `Slots.slot`. `asynccontextmanager` would be several times slower."""
 
     __slots__ = ("_rank", "_slots")
 
@@ -99,3 +105,17 @@ class _Slot:
 
     async def __aexit__(self, *error: object) -> None:
         self._slots.release()
+
+
+@asynccontextmanager
+async def acquired_by(lock: asyncio.Lock | asyncio.Semaphore, deadline: float) -> AsyncIterator[None]:
+    """Hold a lock that guards connections. Raises ConnectError if it is not free by `deadline`, in loop time."""
+    try:
+        async with asyncio.timeout_at(deadline):
+            await lock.acquire()
+    except TimeoutError:
+        raise ConnectError("timed out waiting for a connection") from None
+    try:
+        yield
+    finally:
+        lock.release()

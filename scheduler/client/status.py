@@ -1,4 +1,4 @@
-"""Patches of a pod's status that wait to be sent, and how two of them become one."""
+"""Pod status patches, and their merging and encoding."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ __all__ = ["StatusPatch"]
 
 @dataclass(slots=True)
 class StatusPatch:
-    """What is to be set in one pod's status; ``nominated_node_name`` None leaves the nomination as it is."""
+    """The fields to set in a pod's status. A ``nominated_node_name`` of None leaves the nomination unchanged."""
 
     namespace: str
     name: str
@@ -29,23 +29,24 @@ class StatusPatch:
     def of(
         cls, namespace: str, name: str, uid: str, conditions: Sequence[PodCondition], nominated: str | None
     ) -> StatusPatch:
-        """A patch from the arguments of ``Writer.patch_pod_status``."""
+        """Build a patch from the arguments of ``Writer.patch_pod_status``."""
         return cls(namespace, name, uid, {condition.type: condition for condition in conditions}, nominated)
 
     def merge(self, later: StatusPatch) -> None:
-        """Take over what ``later`` sets; what only this one sets stays.
+        """Merge ``later`` into this patch. Its fields take precedence.
 
-        As PodStatusPatchCall.Merge in pkg/scheduler/framework/api_calls/pod_status_patch.go.
+        Follows PodStatusPatchCall.Merge in pkg/scheduler/framework/api_calls/pod_status_patch.go.
         """
         self.conditions |= later.conditions
         if later.nominated_node_name is not None:
             self.nominated_node_name = later.nominated_node_name
 
-    def body(self, present: Sequence[str] = ()) -> bytes:
-        """The strategic merge patch, with the uid as a precondition. Empty texts go as null, which clears.
+    def body(self, present: Sequence[str] = (), *, resource_version: str = "") -> bytes:
+        """Encode the strategic merge patch, with the UID and any ``resource_version`` as preconditions.
 
-        With ``present``, the types of the conditions that are there, those keep their order and new ones come last, as
-        with kube-scheduler; otherwise the API server puts new ones first.
+        Empty strings are sent as null, which clears the field. If ``present`` lists the pod's current condition types,
+        they keep their order and new ones are appended, as in kube-scheduler. Otherwise the API server puts new ones
+        first.
         """
         status: dict[str, object] = {}
         if self.conditions:
@@ -55,7 +56,8 @@ class StatusPatch:
             status["$setElementOrder/conditions"] = [{"type": kind} for kind in order]
         if self.nominated_node_name is not None:
             status["nominatedNodeName"] = self.nominated_node_name or None
-        return msgspec.json.encode({"metadata": {"uid": self.uid}, "status": status})
+        metadata = {"uid": self.uid, "resourceVersion": resource_version} if resource_version else {"uid": self.uid}
+        return msgspec.json.encode({"metadata": metadata, "status": status})
 
 
 def _condition(condition: PodCondition) -> dict[str, object]:

@@ -1,4 +1,4 @@
-"""Background tasks that can't die unnoticed: the first one that fails ends the process, with its reason."""
+"""Supervises background tasks. The first failure ends the process with that task's error."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ log = logging.getLogger(__name__)
 
 
 class TaskDiedError(Exception):
-    """A background task ended although it was to run for ever; ``__cause__`` is its error, if any."""
+    """A background task ended unexpectedly. ``__cause__`` is its exception, if any."""
 
 
 class Supervisor:
     """Owns the process's background tasks.
 
-    ``wait`` returns when ``stop`` was asked for, and raises TaskDiedError as soon as one task fails or ends
-    of itself: the caller lets the process end on that, and whoever runs it (the kubelet) starts it again.
+    ``wait`` returns after ``stop``, and raises TaskDiedError as soon as a task fails or ends unexpectedly. The caller
+    then exits, and the kubelet restarts the process.
     """
 
     def __init__(self) -> None:
@@ -31,7 +31,7 @@ class Supervisor:
         self._stopping = False
 
     def start(self, work: Coroutine[object, object, None], name: str, *, may_end: bool = False) -> asyncio.Task[None]:
-        """Run ``work`` in the background. With ``may_end`` its ordinary end is no failure."""
+        """Run ``work`` in the background. With ``may_end``, finishing without an error is not a failure."""
         task = asyncio.create_task(work, name=name)
         self._tasks[task] = name
         task.add_done_callback(lambda done: self._on_done(done, may_end=may_end))
@@ -39,15 +39,15 @@ class Supervisor:
 
     @property
     def running(self) -> tuple[str, ...]:
-        """Names of the tasks that run, in order of their start."""
+        """The names of the running tasks, in start order."""
         return tuple(self._tasks.values())
 
     async def wait(self) -> None:
-        """Return after ``stop``; raise TaskDiedError when a task has failed. For one caller, once."""
+        """Return after ``stop``, or raise TaskDiedError when a task fails. Call it only once."""
         await self._future()
 
     async def stop(self, grace: float = 10.0) -> tuple[str, ...]:
-        """Cancel all tasks and wait; answer the names of those still running after ``grace`` seconds."""
+        """Cancel all tasks, and return the names of those still running after ``grace`` seconds."""
         self._stopping = True
         pending = set(self._tasks)
         for task in pending:
@@ -85,7 +85,7 @@ class Supervisor:
 
 
 async def stop_task(task: asyncio.Task[None]) -> None:
-    """Cancel ``task`` and wait for its end, whatever that is; our own cancellation passes through."""
+    """Cancel ``task`` and wait for it, ignoring its outcome. Cancellation of the caller propagates."""
     task.cancel()
     await asyncio.wait({task})
     if not task.cancelled():

@@ -1,4 +1,4 @@
-"""What is said of an answer that is no ``Status`` object: a proxy's page, say, or the API server's own plain text.
+"""Error messages for responses that are not a ``Status`` object, such as a proxy's page or plain text.
 
 Source: NewGenericServerResponse in k8s.io/apimachinery/pkg/api/errors/errors.go.
 """
@@ -10,9 +10,9 @@ from typing import Final
 
 __all__ = ["generic_message"]
 
-_LONGEST: Final = 2048
-"""Bytes of the answer that are looked at (maxUnstructuredResponseTextBytes in client-go's rest/request.go)."""
-_TELLS: Final = {
+_MAX_BODY_BYTES: Final = 2048
+"""The maximum number of body bytes used (maxUnstructuredResponseTextBytes in client-go's rest/request.go)."""
+_MESSAGES: Final = {
     400: "the server rejected our request for an unknown reason",
     401: "the server has asked for the client to provide credentials",
     404: "the server could not find the requested resource",
@@ -23,29 +23,29 @@ _TELLS: Final = {
     503: "the server is currently unable to handle the request",
     504: "the server was unable to return a response in the time allotted, but may still be processing the request",
 }
-_IN_ITS_OWN_WORDS: Final = frozenset({403, 406, 415})
+_BODY_IS_MESSAGE: Final = frozenset({403, 406, 415})
 _INTERNAL: Final = 500
 
 
 def generic_message(status: int, body: bytes, method: str, path: str) -> str:
-    """kube-scheduler's words for it; the path tells what was asked about."""
-    text = body[:_LONGEST].decode("utf-8", "replace").strip()
+    """Return kube-scheduler's message for the response, naming the resource and object in ``path``."""
+    text = body[:_MAX_BODY_BYTES].decode("utf-8", "replace").strip()
     if text.startswith(("{", "[")):
-        text = "unknown"  # JSON, but nothing that was to be expected
-    if status in _IN_ITS_OWN_WORDS:
-        told = text
-    elif status >= _INTERNAL and status not in _TELLS:
+        text = "unknown"  # JSON of an unexpected type
+    if status in _BODY_IS_MESSAGE:
+        message = text
+    elif status >= _INTERNAL and status not in _MESSAGES:
         quoted = json.dumps(text, ensure_ascii=False)
-        told = f"an error on the server ({quoted}) has prevented the request from succeeding"
+        message = f"an error on the server ({quoted}) has prevented the request from succeeding"
     else:
         unknown = f"the server responded with the status code {status} but did not return more information"
-        told = _TELLS.get(status, unknown)
-    about = _about(path)
-    return f"{told} ({method.lower()} {about})" if about else told
+        message = _MESSAGES.get(status, unknown)
+    subject = _subject(path)
+    return f"{message} ({method.lower()} {subject})" if subject else message
 
 
-def _about(path: str) -> str:
-    """Resource and name, as in ``pods web-0`` or ``leases.coordination.k8s.io berth``."""
+def _subject(path: str) -> str:
+    """Return a path's resource and name, such as ``pods web-0`` or ``leases.coordination.k8s.io berth``."""
     root, *parts = path.partition("?")[0].strip("/").split("/")
     group, parts = ("", parts[1:]) if root == "api" else (".".join(parts[:1]), parts[2:])
     if parts[:1] == ["namespaces"] and len(parts) > 2:

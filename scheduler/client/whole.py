@@ -1,4 +1,4 @@
-"""Objects as the API server has them, for those to whom a trimmed struct is not enough."""
+"""The full JSON of API objects, for consumers that need more than the trimmed structs."""
 
 from __future__ import annotations
 
@@ -15,10 +15,9 @@ _FIELDS = msgspec.json.Decoder(dict[str, msgspec.Raw])
 
 
 def whole_json(raw: bytes | msgspec.Raw, leave_out: Iterable[str] = ()) -> bytes:
-    """The object's JSON without kind, apiVersion and the metadata fields in `leave_out`.
+    """Return the object's JSON without kind, apiVersion and the metadata fields in `leave_out`.
 
-    client-go leaves kind and apiVersion out of the objects in its informers. Raises msgspec.MsgspecError for anything
-    but an object.
+    client-go's informers also omit kind and apiVersion. Raises msgspec.MsgspecError if `raw` is not a JSON object.
     """
     fields = _FIELDS.decode(raw)
     fields.pop("kind", None)

@@ -1,16 +1,17 @@
-"""What a list page and a line of a watch look like, and reading the objects in them one by one.
+"""Decodes list pages and watch events, one object at a time.
 
-An object that can't be read is named, counted by the caller and left out; it never stops the rest.
+An undecodable object is returned as `Unreadable` and does not affect the others.
 """
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-from typing import TYPE_CHECKING, Generic
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any, Generic
 
 import msgspec
 
 from scheduler.api.decode import DecodeError, decode_as
+from scheduler.api.unreadable import decode_partial
 from scheduler.client.errors import StreamError, error_from_status
 from scheduler.client.kinds import T
 
@@ -24,13 +25,13 @@ _INITIAL_EVENTS_END = "k8s.io/initial-events-end"
 _DECODE_ERRORS = (msgspec.MsgspecError, RecursionError, UnicodeDecodeError)
 
 
-_HEADS = {f'{{"type":"{kind}","object":'.encode(): kind for kind in ("ADDED", "MODIFIED", "DELETED")}
-"""How the API server's lines begin that bring an object, which then goes on to the last brace but one."""
-_LONGEST_HEAD = max(map(len, _HEADS))
+_PREFIXES = {f'{{"type":"{kind}","object":'.encode(): kind for kind in ("ADDED", "MODIFIED", "DELETED")}
+"""The prefixes of the API server's watch lines. The object lies between the prefix and the final brace."""
+_MAX_PREFIX_BYTES = max(map(len, _PREFIXES))
 
 
 class GarbageError(Exception):
-    """A line of a watch that is no watch event at all."""
+    """A watch line is not a valid watch event."""
 
 
 class _Envelope(msgspec.Struct):
@@ -49,8 +50,6 @@ class _List(msgspec.Struct):
 
 
 class _Meta(msgspec.Struct, rename="camel"):
-    name: str | None = ""
-    namespace: str | None = ""
     resource_version: str | None = ""
     annotations: dict[str, msgspec.Raw] | None = None
 
@@ -61,20 +60,22 @@ class _Named(msgspec.Struct):
 
 @dataclass(frozen=True, slots=True)
 class Unreadable:
-    """An object that could not be decoded; its name and version are empty where even those can't be read."""
+    """An object that could not be decoded. Its key and version are empty if they are undecodable too."""
 
     key: Key
     resource_version: str
     problem: str
+    partial: Any = field(default=None, compare=False)
+    """The decodable fields (see `api.unreadable`), for the informer; None if the name is not among them."""
 
     def __str__(self) -> str:
-        """The object by name, for messages."""
+        """Return the object's namespace and name, for messages."""
         return "/".join(part for part in self.key if part) or "(object without a readable name)"
 
 
 @dataclass(frozen=True, slots=True)
 class Page:
-    """One page of a list: the version that the list shows, the token for the next page, the raw items."""
+    """One page of a list: its resource version, continue token and raw items."""
 
     resource_version: str
     next_token: str
@@ -82,11 +83,10 @@ class Page:
 
 
 class Change(msgspec.Struct, Generic[T], frozen=True):
-    """One event of a watch.
+    """One watch event.
 
-    ``kind`` is ADDED, MODIFIED, DELETED, BOOKMARK or ERROR. ``object`` is the object, or why it can't be
-    read; None for bookmarks and errors; ``raw`` is its JSON. ``initial_end`` marks the bookmark that ends a streamed
-    list.
+    ``kind`` is ADDED, MODIFIED, DELETED, BOOKMARK or ERROR. ``object`` is the decoded object, an `Unreadable`, or None
+    for bookmarks and errors; ``raw`` is its JSON. ``initial_end`` marks the bookmark that ends a streamed list.
     """
 
     kind: str
@@ -108,35 +108,35 @@ class ObjectReader(Generic[T]):
         self._plural = resource.plural
 
     def page(self, body: bytes) -> Page:
-        """Read a list's frame. Raises StreamError where it is none."""
+        """Decode a list page, leaving its items raw. Raises StreamError if the body is not a list."""
         try:
             page = self._lists.decode(body)
-        except _DECODE_ERRORS as error:
-            raise StreamError(f"the list of {self._plural} can't be read: {error}") from error
+        except _DECODE_ERRORS as exc:
+            raise StreamError(f"the list of {self._plural} can't be read: {exc}") from exc
         return Page(page.metadata.resource_version or "", page.metadata.continue_ or "", page.items or [])
 
     def item(self, raw: msgspec.Raw) -> T | Unreadable:
-        """Read one object."""
+        """Decode one object, or return an `Unreadable`."""
         try:
             return decode_as(self._type, raw)
-        except DecodeError as error:
-            problem = str(error)
-        try:
-            meta = self._names.decode(raw).metadata
-        except _DECODE_ERRORS:
-            return Unreadable(("", ""), "", problem)
-        return Unreadable((meta.namespace or "", meta.name or ""), meta.resource_version or "", problem)
+        except DecodeError as exc:
+            error = str(exc)
+        partial = decode_partial(self._type, raw, error)
+        if partial is None:
+            return Unreadable(("", ""), "", error)
+        meta = partial.metadata
+        return Unreadable((meta.namespace, meta.name), meta.resource_version, error, partial)
 
     def change(self, line: bytes) -> Change[T]:
-        """Read one line of a watch. Raises GarbageError where it is no watch event."""
-        start = line.find(b":{", 8, _LONGEST_HEAD + 1) + 1
-        kind = _HEADS.get(line[:start])
+        """Decode one watch line. Raises GarbageError if it is not a watch event."""
+        start = line.find(b":{", 8, _MAX_PREFIX_BYTES + 1) + 1
+        kind = _PREFIXES.get(line[:start])
         if kind is not None and line.endswith(b"}"):
             raw = msgspec.Raw(line[start:-1])
             try:
                 readable = decode_as(self._type, raw)
             except DecodeError:
-                pass  # of a line that goes on in another way, or of an object that can't be read: see below
+                pass  # the general path below handles other line layouts and undecodable objects
             else:
                 return Change(kind, readable.metadata.resource_version, readable, raw)
         try:
@@ -145,8 +145,8 @@ class ObjectReader(Generic[T]):
                 meta = self._names.decode(event.object).metadata
                 end = bytes((meta.annotations or {}).get(_INITIAL_EVENTS_END, b"")) == b'"true"'
                 return Change("BOOKMARK", meta.resource_version or "", initial_end=end)
-        except _DECODE_ERRORS as error:
-            raise GarbageError(f"{type(error).__name__}: {error}") from error
+        except _DECODE_ERRORS as exc:
+            raise GarbageError(f"{type(exc).__name__}: {exc}") from exc
         if event.type == "ERROR":
             return Change("ERROR", error=error_from_status(event.object))
         if event.type not in ("ADDED", "MODIFIED", "DELETED"):

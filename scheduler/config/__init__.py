@@ -1,1 +1,1 @@
-"""KubeSchedulerConfiguration v1, feature gates, the command line: read, defaulted, validated, written."""
+"""Reads, defaults, validates and writes KubeSchedulerConfiguration v1, feature gates and command-line flags."""

@@ -1,16 +1,16 @@
-"""What a burst of pods is, and how it is dealt with unless something else is asked for."""
+"""The thresholds and defaults for batching work during a burst of pods."""
 
 from __future__ import annotations
 
 from typing import Final
 
 BUSY: Final = 160
-"""Pods tried in a second that make a burst: with fewer than two a round, waiting would bring nothing together."""
+"""The attempts per second that count as a burst. With fewer than two pods per batch, waiting gains nothing."""
 ROUND: Final = 32
-"""As many pods at a time take almost all off that can be taken off: more of them would wait for nothing."""
+"""The target batch size. Larger batches add latency and save almost no more CPU."""
 INTERVAL: Final = 0.07
-"""The most seconds from one round of work to the next."""
+"""The default maximum interval between batches, in seconds."""
 LONGEST: Final = 0.1
-"""Seconds: between two rounds the process does nothing, and answers nobody."""
+"""The longest allowed interval, in seconds. Watches are not read between batches."""
 EVENT_DELAY: Final = 5.0
-"""The most seconds that an event waits while the API server has many pods to bind."""
+"""The maximum seconds that an event is delayed while the API server has many pods to bind."""

@@ -1,30 +1,33 @@
-"""JSON values to structs, strictly: unknown fields, wrong types, numbers out of range are told with their paths."""
+"""Decodes JSON values into structs strictly, reporting unknown fields, wrong types and range errors with paths."""
 
 from __future__ import annotations
 
 import base64
 import binascii
+from contextlib import suppress
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from msgspec import inspect
+from msgspec import ValidationError, convert, inspect, structs
 
+from scheduler.api.objects import Int32, Int64
 from scheduler.config.duration import Duration
-from scheduler.config.errors import FieldError, child, invalid, unknown_field
+from scheduler.config.errors import FieldError, child, invalid, not_supported, plain, required, unknown_field
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
 T = TypeVar("T")
 
-_TYPES: dict[type, inspect.Type] = {}  # what msgspec tells about a struct type, which takes it a while
+_TYPES: dict[type, inspect.Type] = {}  # caches msgspec's type information, which is slow to compute
 _MAX_FLOAT32 = 3.4028234663852886e38
-_ABSENT: Any = object()  # what a value that was refused decodes to: the field keeps its default
+_PLAIN = inspect.multi_type_info((Any, None, bool, str, bytes, float, int, Int32, Int64))
+_ABSENT: Any = object()  # the result for a rejected value: the field keeps its default
 
 
 def decode_struct(
     kind: type[T], value: Any, *, path: str, errors: list[FieldError], ignore: frozenset[str] = frozenset()
 ) -> T:
-    """`value` as a `kind`, a msgspec struct type; what doesn't fit goes to `errors` and keeps its default.
+    """Decode `value` as the struct type `kind`. Invalid fields are added to `errors` and keep their defaults.
 
     As in Go's decoder null stands for "absent", names are case-sensitive, and numbers aren't made from text.
     Fields named in `ignore` are passed over.
@@ -44,7 +47,7 @@ def _decode(
         if node.cls is Duration:
             return _decode_duration(value, path, errors)
         return _decode_object(node, value, path, errors, ignore)
-    if isinstance(node, inspect.VarTupleType):
+    if isinstance(node, inspect.VarTupleType | inspect.ListType):
         return _decode_list(node, value, path, errors)
     if isinstance(node, inspect.DictType):
         return _decode_map(node, value, path, errors)
@@ -83,15 +86,49 @@ def _decode_object(
             continue
         field = fields.get(key)
         if field is None:
-            errors.append(unknown_field(child(path, str(key)), fields))
+            errors.append(unknown_field(child(path, str(key)), fields, name=str(key)))
         elif item is not None:
-            decoded = _decode(field.type, item, child(path, key), errors)
+            decoded = _decode_field(node, field, item, child(path, key), errors)
             if decoded is not _ABSENT:
                 arguments[field.name] = decoded
-    return node.cls(**arguments)
+    if missing := [key for key, field in fields.items() if field.required and field.name not in arguments]:
+        errors.extend(required(child(path, key)) for key in missing if value.get(key) is None)
+        return _ABSENT
+    try:
+        return node.cls(**arguments)
+    except ValueError as exc:  # from __post_init__
+        errors.append(plain(str(exc), path))
+        return _ABSENT
 
 
-def _decode_list(node: inspect.VarTupleType, value: Any, path: str, errors: list[FieldError]) -> Any:
+def _decode_field(
+    owner: inspect.StructType, field: inspect.Field, value: Any, path: str, errors: list[FieldError]
+) -> Any:
+    """Decode one field. Types without a Go equivalent, such as unions and constrained values, are left to msgspec."""
+    if _has_decoder(field.type):
+        return _decode(field.type, value, path, errors)
+    annotation = next(other.type for other in structs.fields(owner.cls) if other.name == field.name)
+    try:
+        return convert(value, annotation, str_keys=True)
+    except ValidationError as exc:
+        errors.append(invalid(path, value, str(exc)))
+        return _ABSENT
+
+
+def _has_decoder(node: inspect.Type) -> bool:
+    """Return whether `_decode` handles the type and enforces all its constraints."""
+    if isinstance(node, inspect.UnionType):
+        return len(node.types) == 2 and node.includes_none and all(map(_has_decoder, node.types))
+    if isinstance(node, inspect.VarTupleType | inspect.ListType):
+        return node == type(node)(node.item_type) and _has_decoder(node.item_type)
+    if isinstance(node, inspect.DictType):
+        return node == inspect.DictType(inspect.StrType(), node.value_type) and _has_decoder(node.value_type)
+    if isinstance(node, inspect.LiteralType):
+        return all(isinstance(choice, str) for choice in node.values)
+    return isinstance(node, inspect.StructType) or node in _PLAIN
+
+
+def _decode_list(node: inspect.VarTupleType | inspect.ListType, value: Any, path: str, errors: list[FieldError]) -> Any:
     if not isinstance(value, list | tuple):
         return _refuse(value, "an array", path, errors)
     items = []
@@ -103,8 +140,9 @@ def _decode_list(node: inspect.VarTupleType, value: Any, path: str, errors: list
         if decoded is not _ABSENT:
             items.append(decoded)
         elif isinstance(node.item_type, inspect.StructType):
-            items.append(node.item_type.cls())  # keeps the indexes of later elements true
-    return tuple(items)
+            with suppress(TypeError, ValueError):  # the struct may have no zero value
+                items.append(node.item_type.cls())  # keeps the indexes of later elements true
+    return items if isinstance(node, inspect.ListType) else tuple(items)
 
 
 def _decode_map(node: inspect.DictType, value: Any, path: str, errors: list[FieldError]) -> Any:
@@ -151,6 +189,13 @@ def _decode_text(node: inspect.StrType, value: Any, path: str, errors: list[Fiel
     return value if isinstance(value, str) else _refuse(value, "string", path, errors)
 
 
+def _decode_choice(node: inspect.LiteralType, value: Any, path: str, errors: list[FieldError]) -> Any:
+    if value in node.values:
+        return value
+    errors.append(not_supported(path, value, [str(choice) for choice in node.values]))
+    return _ABSENT
+
+
 def _decode_bytes(node: inspect.BytesType, value: Any, path: str, errors: list[FieldError]) -> Any:
     del node
     if not isinstance(value, str):
@@ -167,5 +212,6 @@ _SCALARS: dict[type[inspect.Type], Callable[[Any, Any, str, list[FieldError]], A
     inspect.FloatType: _decode_float,
     inspect.BoolType: _decode_bool,
     inspect.StrType: _decode_text,
+    inspect.LiteralType: _decode_choice,
     inspect.BytesType: _decode_bytes,
 }

@@ -1,4 +1,4 @@
-"""Defaults that depend on something else: on other fields, on feature gates, on the plugins of a profile.
+"""Applies the defaults that depend on other fields, feature gates or a profile's plugins.
 
 Source: apis/config/v1/defaults.go, component-base/config/v1alpha1/defaults.go.
 """
@@ -34,7 +34,7 @@ _EXTENDER_TIMEOUT = Duration.of_seconds(5)
 def set_defaults(
     config: KubeSchedulerConfiguration, given: Mapping[str, Any], *, args: ArgsRegistry, gates: FeatureGates
 ) -> KubeSchedulerConfiguration:
-    """`config`, as decoded from `given`, with all defaults that kube-scheduler sets."""
+    """Apply kube-scheduler's defaults to `config`, which was decoded from `given`."""
     profiles = config.profiles or (Profile(),)
     if len(profiles) == 1 and not _names_a_profile(given):
         profiles = (replace(profiles[0], scheduler_name=DEFAULT_SCHEDULER_NAME),)
@@ -58,7 +58,7 @@ def set_defaults(
 
 
 def ignored_by_scheduler(config: KubeSchedulerConfiguration) -> tuple[str, ...]:
-    """Extended resources that an extender looks after and the scheduler isn't to check."""
+    """Return the extender-managed resources that the scheduler must not check."""
     return tuple(
         resource.name
         for extender in config.extenders
@@ -68,7 +68,7 @@ def ignored_by_scheduler(config: KubeSchedulerConfiguration) -> tuple[str, ...]:
 
 
 def _leave_to_extenders(profile: Profile, ignored: tuple[str, ...]) -> Profile:
-    """`profile` whose NodeResourcesFit leaves out `ignored`, if that is any (scheduler.go buildExtenders)."""
+    """Set NodeResourcesFit's ignored resources to `ignored`, unless that is empty (scheduler.go buildExtenders)."""
     if not ignored:
         return profile
     entries = tuple(
@@ -81,7 +81,7 @@ def _leave_to_extenders(profile: Profile, ignored: tuple[str, ...]) -> Profile:
 
 
 def _names_a_profile(given: Mapping[str, Any]) -> bool:
-    """Whether the only profile has a name of its own; an empty one counts, and is an error later."""
+    """Return whether the only profile sets schedulerName. An empty name counts, and fails validation later."""
     profiles = given.get("profiles")
     if not isinstance(profiles, list) or not profiles or not isinstance(profiles[0], dict):
         return False
@@ -103,7 +103,7 @@ def _default_profile(profile: Profile, *, args: ArgsRegistry, gates: FeatureGate
 
 
 def _default_leader_election(given: LeaderElection) -> LeaderElection:
-    """An empty text or a zero duration counts as absent."""
+    """Apply defaults, treating an empty string or a zero duration as absent."""
     default = LeaderElection()
     absent = {
         name: getattr(default, name)

@@ -1,4 +1,4 @@
-"""Text to plain JSON values: one YAML or JSON document, where a key that is given twice is an error."""
+"""Parses one YAML or JSON document into plain JSON values, rejecting duplicate keys."""
 
 from __future__ import annotations
 
@@ -9,31 +9,33 @@ from typing import TYPE_CHECKING, Any
 
 import yaml
 
+from scheduler.config.aliases import AliasBudget
+from scheduler.config.encoding import EncodingError, to_utf8
 from scheduler.config.errors import ConfigError, FieldError, plain
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterator
 
 
-def parse_document(text: str | bytes, *, source: str) -> Any:
+def parse_document(text: str | bytes, *, source: str, keep_floats: bool = False) -> Any:
     """The document in `text` as dicts, lists, strings, numbers, booleans and None.
 
-    Raises ConfigError, with the lines, if `text` is no UTF-8, YAML or JSON, repeats a key, uses a key that isn't a
-    string, or holds several documents; all repeated keys are listed.
+    Raises ConfigError, with the lines, if `text` is not YAML or JSON, repeats a key, uses a key that isn't a
+    string, or holds several documents; all repeated keys are listed. YAML's `2.0` becomes an int unless `keep_floats`.
     """
     if isinstance(text, bytes):
         try:
-            text = text.decode("utf-8-sig")
-        except UnicodeDecodeError as error:
-            raise ConfigError(source, [plain(f"not UTF-8: {error.reason} at byte {error.start}")]) from error
+            text = to_utf8(text).decode()
+        except EncodingError as exc:
+            raise ConfigError(source, [plain(str(exc))]) from exc
     if text.lstrip().startswith("{"):
         try:
             return _parse_json(text, source)
         except ConfigError:
             raise
         except (ValueError, RecursionError):
-            pass  # a YAML flow mapping is no JSON; the YAML reader tells what is wrong with it
-    return _parse_yaml(text, source)
+            pass  # it may be a YAML flow mapping; otherwise the YAML parser reports the error
+    return _parse_yaml(text, source, keep_floats=keep_floats)
 
 
 def _parse_json(text: str, source: str) -> Any:
@@ -47,7 +49,12 @@ def _parse_json(text: str, source: str) -> Any:
             seen.add(key)
         return dict(pairs)
 
-    value = json.loads(text, object_pairs_hook=unique)
+    def finite(number: str) -> float:
+        if not math.isfinite(value := float(number)):
+            problems.append(plain(f"{number} is not a valid JSON number"))
+        return value
+
+    value = json.loads(text, object_pairs_hook=unique, parse_constant=finite, parse_float=finite)
     if problems:
         raise ConfigError(source, problems)
     return value
@@ -57,6 +64,7 @@ class _Loader(yaml.SafeLoader):
     """PyYAML's safe loader without dates, which notes keys that are repeated or aren't strings."""
 
     problems: list[FieldError]
+    keep_floats: bool
 
 
 _MERGE_TAG = "tag:yaml.org,2002:merge"
@@ -80,9 +88,11 @@ def _construct_mapping(loader: _Loader, node: yaml.MappingNode) -> dict[Hashable
 
 
 def _construct_float(loader: _Loader, node: yaml.ScalarNode) -> float | int:
-    """A number; a whole one is an integer, as it is in the JSON that kube-scheduler makes of YAML."""
+    """Parse a float. A whole number becomes an int, as in kube-scheduler's YAML-to-JSON conversion."""
     value = yaml.SafeLoader.construct_yaml_float(loader, node)
-    return int(value) if math.isfinite(value) and value.is_integer() else value
+    if not math.isfinite(value):
+        loader.problems.append(plain(f"line {node.start_mark.line + 1}: {node.value} is not a valid JSON number"))
+    return int(value) if not loader.keep_floats and value.is_integer() else value
 
 
 _FLOAT_TAG = "tag:yaml.org,2002:float"
@@ -96,15 +106,18 @@ _Loader.yaml_implicit_resolvers = {
 _Loader.add_implicit_resolver(_FLOAT_TAG, re.compile(r"[-+]?[0-9]+[eE][-+]?[0-9]+$"), list("-+0123456789"))
 
 
-def _parse_yaml(text: str, source: str) -> Any:
+def _parse_yaml(text: str, source: str, *, keep_floats: bool) -> Any:
     try:
         loader = _Loader(text)
         loader.problems = []
+        loader.keep_floats = keep_floats
         documents = list(_documents(loader))
     except yaml.YAMLError as error:
         raise ConfigError(source, [plain(f"not YAML: {error}")]) from error
-    except ValueError as error:  # a number of thousands of digits
+    except ValueError as error:  # a number of thousands of digits, or too many aliases
         raise ConfigError(source, [plain(f"not a configuration: {error}")]) from error
+    except (LookupError, AttributeError, TypeError) as exc:  # PyYAML does not validate `!!bool maybe`
+        raise ConfigError(source, [plain("not YAML: a value does not match its explicit tag")]) from exc
     except RecursionError as error:
         raise ConfigError(source, [plain("not a configuration: nested too deeply")]) from error
     if loader.problems:
@@ -116,7 +129,9 @@ def _parse_yaml(text: str, source: str) -> Any:
 
 
 def _documents(loader: _Loader) -> Iterator[Any]:
+    budget = AliasBudget()
     while loader.check_node():
         node = loader.get_node()
         if node is not None:
+            budget.spend_document(node)
             yield loader.construct_document(node)

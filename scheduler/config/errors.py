@@ -1,4 +1,4 @@
-"""What is wrong with a configuration: field errors in the wording of apimachinery's field.Error, collected.
+"""Configuration errors, worded like apimachinery's field.Error.
 
 Source of the wording: apimachinery pkg/util/validation/field/errors.go.
 """
@@ -27,7 +27,7 @@ _WITHOUT_VALUE: Final = frozenset({REQUIRED, FORBIDDEN})
 
 
 class FieldError(msgspec.Struct, frozen=True, kw_only=True):
-    """One thing that is wrong, and where.
+    """One error and the field that it concerns.
 
     `path` is the field's place ("profiles[0].plugins.score.enabled[1]"), "" for the document as a whole. `kind`
     is one of this module's constants; `value` is what was found there, shown unless the kind has no value.
@@ -59,7 +59,7 @@ class ConfigError(ValueError):
 
 
 def show_value(value: Any) -> str:
-    """`value` as field.Error prints it: numbers and booleans bare, the rest as JSON."""
+    """Format `value` as field.Error does: numbers and booleans unquoted, everything else as JSON."""
     if isinstance(value, bool):
         return "true" if value else "false"
     if isinstance(value, Duration):
@@ -100,9 +100,12 @@ def plain(detail: str, path: str = "") -> FieldError:
     return FieldError(path=path, kind=PLAIN, detail=detail)
 
 
-def unknown_field(path: str, known: Iterable[str]) -> FieldError:
-    """`unknown field "path"`, with the field that was probably meant if one of `known` is close."""
-    hint = closest(path.rpartition(".")[2], known)
+def unknown_field(path: str, known: Iterable[str], *, name: str = "") -> FieldError:
+    """`unknown field "path"`, with the field that was probably meant if one of `known` is close.
+
+    `name` is the last element of `path`, and is needed if it can contain dots.
+    """
+    hint = closest(name or path.rpartition(".")[2], known)
     return FieldError(path=path, kind=UNKNOWN_FIELD, detail=hint and f", {hint}")
 
 
@@ -114,5 +117,5 @@ def closest(name: str, known: Iterable[str]) -> str:
 
 
 def child(path: str, *names: str) -> str:
-    """The path of a field below `path`, which may be ""."""
+    """Return the path of a field below `path`, which may be ""."""
     return ".".join((path, *names) if path else names)

@@ -68,8 +68,8 @@ SCHEDULER_GATES: Final = frozenset(
     }
 )
 
-#: Scheduler gates that may be set either way here: what they change is there both ways, or changes how kube-scheduler
-#: works inside without changing what it decides.
+#: The scheduler gates that Berth accepts with either value. It implements both behaviours, or the gate changes only
+#: kube-scheduler's internals and not its decisions.
 SWITCHABLE_GATES: Final = frozenset(
     {
         "InterPodAffinityHostnameFastPath",
@@ -103,7 +103,7 @@ class FeatureGate(msgspec.Struct, frozen=True, gc=False):
 
 @functools.cache
 def known_gates() -> Mapping[str, FeatureGate]:
-    """All gates that kube-scheduler v1.37.2 accepts, by name, in alphabetical order."""
+    """Return all gates that kube-scheduler v1.37.2 accepts, by name, in alphabetical order."""
     text = resources.files("scheduler.config").joinpath("feature_gates.txt").read_text(encoding="utf-8")
     gates = {}
     for line in text.splitlines():
@@ -141,11 +141,11 @@ class FeatureGates:
         return cls(dict(_parse_pair(pair) for pair in pairs))
 
     def enabled(self, name: str) -> bool:
-        """Whether gate `name` is on. Raises KeyError if there is no such gate."""
+        """Return whether gate `name` is on. Raises KeyError if there is no such gate."""
         return self._enabled[name]
 
     def unsupported(self) -> list[str]:
-        """The scheduler's gates that differ from their default though Berth knows the default only, as "Name=value"."""
+        """Return "Name=value" for each changed scheduler gate that Berth supports only at its default."""
         return [
             f"{name}={_text(value)}"
             for name, value in self._enabled.items()
@@ -153,7 +153,7 @@ class FeatureGates:
         ]
 
     def warnings(self) -> list[str]:
-        """kube-scheduler's warnings about gates that were set though they are on their way out."""
+        """Return kube-scheduler's warnings for GA and deprecated gates that were set explicitly."""
         stages = {"GA": "GA", "DEPRECATED": "deprecated"}
         return [
             f"setting {stages[known_gates()[name].stage]} feature gate. "
@@ -228,7 +228,7 @@ def _parse_pair(pair: str) -> tuple[str, bool]:
 
 
 def parse_bool(text: str) -> bool | None:
-    """The truth value of `text` as Go's strconv.ParseBool has it; None if it has none."""
+    """Parse `text` like Go's strconv.ParseBool; return None if it is invalid."""
     if text in {"1", "t", "T", "true", "TRUE", "True"}:
         return True
     if text in {"0", "f", "F", "false", "FALSE", "False"}:

@@ -1,7 +1,6 @@
-"""kube-scheduler's command line, for argparse.
+"""Defines kube-scheduler's command-line flags for argparse.
 
-Flags that Berth has no use for are taken without effect where that does no harm, and refused where ignoring them
-would leave a user with less than was asked for; --help says which is which.
+A flag that Berth does not implement is ignored if that is harmless, and rejected otherwise. --help lists both groups.
 
 Source of names and defaults: cmd/kube-scheduler/app/options, apiserver pkg/server/options, component-base.
 """
@@ -118,72 +117,70 @@ _GROUPS: Final[dict[str, tuple[_Flag, ...]]] = {
     "misc": (
         _Flag("config", "File with the KubeSchedulerConfiguration."),
         _Flag("write-config-to", "Write the effective configuration to this file and exit."),
-        _Flag("master", "Address of the API server; wins over the kubeconfig."),
+        _Flag("master", "API server address; overrides the kubeconfig."),
     ),
     "secure serving": (
         _Flag("bind-address", "Address to serve on.", "0.0.0.0", address),
-        _Flag("secure-port", "Port to serve HTTPS on, 0 for not at all.", "10259", int),
-        _Flag("cert-dir", "Directory with the serving certificate; one is made there if it is missing."),
-        _Flag("tls-cert-file", "Serving certificate, followed by its authorities; by default one is made up."),
+        _Flag("secure-port", "HTTPS port; 0 disables serving.", "10259", int),
+        _Flag("cert-dir", "Directory of the serving certificate, which is generated if missing."),
+        _Flag("tls-cert-file", "Serving certificate, followed by its CA chain; self-signed by default."),
         _Flag("tls-private-key-file", "Key of --tls-cert-file."),
         _Flag("tls-cipher-suites", "Cipher suites to offer, in Go's names.", many=True),
-        _Flag("tls-min-version", "Oldest TLS version to talk.", choices=_TLS_VERSIONS),
+        _Flag("tls-min-version", "Minimum TLS version.", choices=_TLS_VERSIONS),
         _Flag("permit-port-sharing", "Bind the port with SO_REUSEPORT.", "false", go_bool),
     ),
     "authentication": (
-        _Flag("authentication-kubeconfig", "Kubeconfig to review tokens with; without, nobody has a name."),
+        _Flag("authentication-kubeconfig", "Kubeconfig for TokenReviews; required for bearer tokens."),
         _Flag("authentication-skip-lookup", "Don't look for the client CA in the cluster.", "false", go_bool),
         _Flag(
             "authentication-tolerate-lookup-failure",
-            "Go on if the client CA can't be looked up.",
+            "Continue if the client CA lookup fails.",
             "true",
             go_bool,
         ),
-        _Flag("authentication-token-webhook-cache-ttl", "How long a token stays reviewed.", "10s", seconds),
-        _Flag("client-ca-file", "Authorities whose client certificates are believed."),
+        _Flag("authentication-token-webhook-cache-ttl", "How long to cache token reviews.", "10s", seconds),
+        _Flag("client-ca-file", "CA bundle that verifies client certificates."),
     ),
     "authorization": (
-        _Flag("authorization-kubeconfig", "Kubeconfig to review access with; without, all is forbidden."),
+        _Flag("authorization-kubeconfig", "Kubeconfig for access reviews; without it, access is denied."),
         _Flag(
             "authorization-always-allow-paths",
             "Paths that anyone may read.",
             "/healthz,/readyz,/livez",
             many=True,
         ),
-        _Flag("authorization-webhook-cache-authorized-ttl", "How long a yes is kept.", "10s", seconds),
-        _Flag("authorization-webhook-cache-unauthorized-ttl", "How long a no is kept.", "10s", seconds),
+        _Flag("authorization-webhook-cache-authorized-ttl", "How long to cache allowed responses.", "10s", seconds),
+        _Flag("authorization-webhook-cache-unauthorized-ttl", "How long to cache denied responses.", "10s", seconds),
     ),
     "leader election": (
-        _Flag("leader-elect", "Schedule only while holding the lease; wins over --config.", "true", go_bool),
+        _Flag("leader-elect", "Schedule only while holding the lease; overrides --config.", "true", go_bool),
         _Flag("leader-elect-lease-duration", "How long others respect a lease.", "15s", duration),
         _Flag("leader-elect-renew-deadline", "How long the leader tries to renew it.", "10s", duration),
-        _Flag("leader-elect-retry-period", "Pause between two attempts.", "2s", duration),
-        _Flag("leader-elect-resource-lock", "Kind of the lock; there are only leases.", "leases"),
-        _Flag("leader-elect-resource-name", "Name of the lease; wins over --config.", "berth"),
+        _Flag("leader-elect-retry-period", "Interval between attempts.", "2s", duration),
+        _Flag("leader-elect-resource-lock", "Lock type; only leases is supported.", "leases"),
+        _Flag("leader-elect-resource-name", "Name of the lease; overrides --config.", "berth"),
         _Flag("leader-elect-resource-namespace", "Namespace of the lease.", "kube-system"),
     ),
     "deprecated": (
         _Flag("kubeconfig", f"Kubeconfig to reach the API server with. {_CONFIG_WINS}"),
         _Flag("kube-api-qps", f"Requests a second to the API server. {_CONFIG_WINS}", "50", finite),
-        _Flag("kube-api-burst", f"Requests that may go at once. {_CONFIG_WINS}", "100", int32),
+        _Flag("kube-api-burst", f"Request burst to the API server. {_CONFIG_WINS}", "100", int32),
         _Flag(
             "kube-api-content-type",
-            f"Content type, which is shown in the configuration; JSON is spoken. {_CONFIG_WINS}",
+            f"Content type shown in the configuration; requests use JSON. {_CONFIG_WINS}",
             "application/vnd.kubernetes.protobuf",
         ),
         _Flag("profiling", f"Serve profiles of the process. {_CONFIG_WINS}", "true", go_bool),
         _Flag("contention-profiling", f"Shown in the configuration only. {_CONFIG_WINS}", "true", go_bool),
         _Flag(
             "pod-max-in-unschedulable-pods-duration",
-            "How long a pod may stay unschedulable before it is tried again without a reason.",
+            "How long a pod stays unschedulable before it is retried without an event.",
             "5m0s",
             seconds,
         ),
     ),
-    "feature gate": (
-        _Flag("feature-gates", "Gates to switch, as Name=true,Other=false; may be given again.", many=True),
-    ),
-    "metrics": (_Flag("disabled-metrics", "Full names of metrics to leave out.", many=True),),
+    "feature gate": (_Flag("feature-gates", "Feature gates, as Name=true,Other=false; may be repeated.", many=True),),
+    "metrics": (_Flag("disabled-metrics", "Full names of metrics to disable.", many=True),),
     "logs": (
         _Flag("logging-format", "Format of the log.", "text", choices=("text", "json")),
         _Flag("v", "Verbosity of the log.", "0", int32),
@@ -240,7 +237,7 @@ def add_scheduler_flags(parser: argparse.ArgumentParser) -> None:
 
 
 def ineffective(namespace: argparse.Namespace) -> list[str]:
-    """A warning for each flag that was given though it has no effect."""
+    """Return a warning for each flag that was given though it has no effect."""
     return [
         f"--{name} has no effect: {reason}"
         for name, reason in _NO_EFFECT.items()

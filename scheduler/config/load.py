@@ -1,4 +1,4 @@
-"""Reading a KubeSchedulerConfiguration: text or JSON values in, a defaulted and validated configuration out."""
+"""Loads a KubeSchedulerConfiguration from text or JSON values, then defaults and validates it."""
 
 from __future__ import annotations
 
@@ -7,12 +7,20 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
-from scheduler.config.args.registry import ArgsRegistry
+from scheduler.config.args.registry import ArgsProvider, ArgsRegistry
 from scheduler.config.decode import decode_struct
 from scheduler.config.defaults import set_defaults
 from scheduler.config.document import parse_document
 from scheduler.config.errors import ConfigError, FieldError, closest, invalid, plain
-from scheduler.config.plugins import ALL, IN_TREE_PLUGINS, MULTI_POINT, plugin_sets
+from scheduler.config.plugins import (
+    ALL,
+    IN_TREE_PLUGINS,
+    MULTI_POINT,
+    default_plugins,
+    enabled_names,
+    merge_plugins,
+    plugin_sets,
+)
 from scheduler.config.types import API_VERSION, KIND, KubeSchedulerConfiguration, PluginConfig, Profile
 from scheduler.config.validation import REMOVED_PLUGINS, validate
 
@@ -35,7 +43,8 @@ def load_config(
     """The configuration in `text_or_obj` (YAML or JSON text, or its value), as kube-scheduler would run it.
 
     `source` names the text in errors. `known_plugins` are the plugins that exist; `args` says which of them
-    take typed arguments (None: the in-tree ones). Raises ConfigError with everything that is wrong.
+    take typed arguments (None: the in-tree ones). If `known_plugins` is a plugin registry, the enabled plugins add the
+    types that they registered. Raises ConfigError with everything that is wrong.
     """
     registry = args or ArgsRegistry()
     given = parse_document(text_or_obj, source=source) if isinstance(text_or_obj, str | bytes) else text_or_obj
@@ -44,6 +53,8 @@ def load_config(
     errors: list[FieldError] = []
     decoded = decode_struct(KubeSchedulerConfiguration, dict(given), path="", errors=errors)
     errors += _plugin_name_errors(decoded.profiles, known_plugins)
+    if isinstance(known_plugins, Mapping):
+        registry = _with_registered_args(registry, known_plugins, decoded.profiles, feature_gates, errors)
     profiles = tuple(
         _with_typed_args(profile, f"profiles[{i}]", registry, errors) for i, profile in enumerate(decoded.profiles)
     )
@@ -55,13 +66,13 @@ def load_config(
 
 
 def default_config(*, feature_gates: FeatureGates, args: ArgsRegistry | None = None) -> KubeSchedulerConfiguration:
-    """What kube-scheduler runs without a configuration file."""
+    """Return kube-scheduler's default configuration."""
     given = {"apiVersion": API_VERSION, "kind": KIND}
     return load_config(given, source="default", args=args, feature_gates=feature_gates)
 
 
 def is_scheduler_config(value: Any) -> bool:
-    """Whether a parsed document is a KubeSchedulerConfiguration, of whatever version."""
+    """Return whether a parsed document is a KubeSchedulerConfiguration, of whatever version."""
     if not isinstance(value, dict):
         return False
     group = str(value.get("apiVersion", "")).partition("/")[0]
@@ -69,7 +80,7 @@ def is_scheduler_config(value: Any) -> bool:
 
 
 def _type_errors(given: Any) -> list[FieldError]:
-    """apiVersion and kind decide how to read the rest, so nothing else is looked at if they are wrong."""
+    """Validate apiVersion and kind. They determine how to read the rest, so errors here stop all other checks."""
     expected = f"expected apiVersion {API_VERSION} and kind {KIND}"
     if given is None:
         given = {}
@@ -109,8 +120,29 @@ def _plugin_name_errors(profiles: Collection[Profile], known: Collection[str]) -
     return errors
 
 
+def _with_registered_args(
+    registry: ArgsRegistry,
+    plugins: Mapping[str, object],
+    profiles: Collection[Profile],
+    gates: FeatureGates,
+    errors: list[FieldError],
+) -> ArgsRegistry:
+    """Return `registry` with the argument types of the enabled plugins added. No other plugin is imported."""
+    for i, profile in enumerate(profiles or (Profile(),)):
+        for name in sorted(enabled_names(merge_plugins(default_plugins(gates), profile.plugins))):
+            provider = plugins.get(name)
+            if name in registry or not isinstance(provider, ArgsProvider):
+                continue
+            try:
+                if (kind := provider.args_type()) is not None:
+                    registry = registry.extended({name: kind})
+            except ValueError as exc:
+                errors.append(plain(f'initializing plugin "{name}": {exc}', f"profiles[{i}].pluginConfig"))
+    return registry
+
+
 def _with_typed_args(profile: Profile, path: str, registry: ArgsRegistry, errors: list[FieldError]) -> Profile:
-    """`profile` with the args of its pluginConfig as structs, where the plugin has one."""
+    """Return `profile` with the args of its pluginConfig as structs, where the plugin has one."""
     entries = tuple(
         _typed_entry(entry, f"{path}.pluginConfig[{i}]", registry, errors)
         for i, entry in enumerate(profile.plugin_config)

@@ -1,4 +1,4 @@
-"""What the command line decides besides the configuration, and its effect on the configuration.
+"""Command-line options, and the flags that override the configuration.
 
 Source: cmd/kube-scheduler/app/options/options.go (ApplyDeprecated, ApplyLeaderElectionTo, Validate).
 """
@@ -87,7 +87,7 @@ def gates_from_flags(namespace: argparse.Namespace) -> FeatureGates:
 def apply_flags(
     config: KubeSchedulerConfiguration, namespace: argparse.Namespace
 ) -> tuple[KubeSchedulerConfiguration, Options]:
-    """`config` with the overrides of the command line, and the rest of what the command line says.
+    """Return `config` with the command-line overrides applied, and the remaining options.
 
     Flags of leader election always override; deprecated ones (kubeconfig, client rates, profiling) only where no
     --config is given. Raises ConfigError if a value is out of range, FeatureGateError for bad gates.

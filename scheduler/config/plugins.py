@@ -1,4 +1,4 @@
-"""Plugin sets: the default ones, custom ones merged into them, MultiPoint spread over the extension points.
+"""Merges custom plugin sets into the default ones, and expands MultiPoint over the extension points.
 
 Source: apis/config/v1/default_plugins.go, profile/profile.go (cfgValidator), framework/runtime/framework.go
 (NewFramework, expandMultiPointPlugins).
@@ -105,7 +105,7 @@ class ExpandedProfile(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def default_plugins(gates: FeatureGates) -> Plugins:
-    """The plugins of a profile that says nothing, all under multiPoint."""
+    """Return the default plugins, all under multiPoint."""
     enabled = [Plugin(name=name, weight=weight) for name, weight in _DEFAULT_MULTI_POINT]
 
     def insert_before(successor: str, plugin: Plugin) -> None:
@@ -173,7 +173,7 @@ def enabled_names(plugins: Plugins) -> set[str]:
 
 
 def expand(plugins: Plugins, implements: Implements, *, scheduler_name: str = "", path: str = "") -> ExpandedProfile:
-    """What runs at each extension point, of merged `plugins`.
+    """Return the plugins that run at each extension point, given the merged `plugins`.
 
     At a point come first the plugins that are enabled there and in multiPoint too (in the order given there),
     then the rest of multiPoint, then the others enabled there. Plugins disabled at the point don't come through
@@ -225,7 +225,7 @@ def _listed(
     path: str,
     errors: list[FieldError],
 ) -> list[str]:
-    """The plugins that are enabled at the point itself, in order (updatePluginList)."""
+    """Return the plugins that are enabled at the point itself, in order (updatePluginList)."""
     names: list[str] = []
     for i, plugin in enumerate(plugin_set.enabled):
         at = f"{path}.enabled[{i}]"

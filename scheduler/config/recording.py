@@ -1,4 +1,4 @@
-"""How many decisions are recorded, unless the command line says otherwise."""
+"""The default limits for recorded decisions."""
 
 from __future__ import annotations
 

@@ -1,11 +1,10 @@
-"""The effective configuration as kube-scheduler writes it with --write-config-to: same fields, same text.
+"""Renders the effective configuration exactly as kube-scheduler's --write-config-to does.
 
 Source: the JSON tags of kube-scheduler/config/v1 and core/v1; cmd/kube-scheduler/app/options/configfile.go.
 """
 
 from __future__ import annotations
 
-import base64
 import json
 import struct
 from typing import TYPE_CHECKING, Any
@@ -95,19 +94,20 @@ _Dumper.add_representer(str, _represent_text)
 
 
 def to_json_value(config: KubeSchedulerConfiguration) -> dict[str, Any]:
-    """`config` as JSON values; a profile's pluginConfig has the args of its enabled plugins, by name."""
+    """Return `config` as JSON values; a profile's pluginConfig has the args of its enabled plugins, by name."""
     profiles = tuple(_effective(profile) for profile in config.profiles)
     written = _struct(msgspec.structs.replace(config, profiles=profiles))
+    written["clientConnection"]["qps"] = _float32(config.client_connection.qps)
     return {key: value for key, value in written.items() if value or key not in _CONFIG_OMITTED_WHEN_EMPTY}
 
 
 def to_yaml(config: KubeSchedulerConfiguration) -> str:
-    """The text that kube-scheduler's --write-config-to writes: YAML with sorted keys."""
+    """Return the text that kube-scheduler's --write-config-to writes: YAML with sorted keys."""
     return yaml.dump(to_json_value(config), Dumper=_Dumper, default_flow_style=False, allow_unicode=True, width=2**31)
 
 
 def to_json(config: KubeSchedulerConfiguration) -> str:
-    """`config` as indented JSON with sorted keys."""
+    """Return `config` as indented JSON with sorted keys."""
     return json.dumps(to_json_value(config), indent=2, sort_keys=True, ensure_ascii=False) + "\n"
 
 
@@ -129,13 +129,13 @@ def _value(value: Any) -> Any:
         return [_value(item) for item in value]
     if isinstance(value, dict):
         return {key: _value(item) for key, item in value.items()}
-    if isinstance(value, bytes):
-        return base64.b64encode(value).decode()
-    return _float32(value) if isinstance(value, float) else value
+    if isinstance(value, float) and value.is_integer() and abs(value) < 2**63:
+        return int(value)
+    return msgspec.to_builtins(value, order="deterministic", enc_hook=str)
 
 
 def _float32(value: float) -> float | int:
-    """`value` as the shortest decimal that is the same 32-bit float; rates are kept in those by kube-scheduler."""
+    """Return the shortest decimal with the same float32 value, since kube-scheduler stores rates as float32."""
     packed = struct.pack("f", value)
     shortest = next(
         rounded for digits in range(1, 18) if struct.pack("f", rounded := float(f"{value:.{digits}g}")) == packed
@@ -148,7 +148,7 @@ def _struct(value: msgspec.Struct) -> dict[str, Any]:
     written = {}
     for field in msgspec.structs.fields(value):
         item = getattr(value, field.name)
-        # A struct and whatever a pointer points to is a value in Go, be it zero.
+        # Go's omitempty never omits a struct or a non-nil pointer, even if its value is zero.
         is_value = isinstance(item, msgspec.Struct) or (field.default is None and item is not None)
         if always is None or field.encode_name in always or is_value or item:
             written[field.encode_name] = _value(item)

@@ -32,7 +32,7 @@ _MAX_SUBDOMAIN = 253
 
 
 def subdomain_problems(value: str) -> list[str]:
-    """Why `value` is no lowercase RFC 1123 subdomain; empty if it is one."""
+    """Return the errors in a lowercase RFC 1123 subdomain; empty if it is valid."""
     problems = []
     if len(value.encode()) > _MAX_SUBDOMAIN:
         problems.append(f"must be no more than {_MAX_SUBDOMAIN} bytes")
@@ -42,7 +42,7 @@ def subdomain_problems(value: str) -> list[str]:
 
 
 def label_key_problems(value: str) -> list[str]:
-    """Why `value` is no qualified name (label key, resource name, topology key); empty if it is one."""
+    """Return the errors in a qualified name (label key, resource name, topology key); empty if it is valid."""
     prefix, slash, name = value.rpartition("/")
     if "/" in prefix:
         prefixed = "with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')"
@@ -62,7 +62,7 @@ def label_key_problems(value: str) -> list[str]:
 
 
 def label_value_problems(value: str) -> list[str]:
-    """Why `value` is no label value; empty if it is one."""
+    """Return the errors in a label value; empty if it is valid."""
     problems = []
     if len(value.encode()) > _MAX_NAME:
         problems.append(f"must be no more than {_MAX_NAME} bytes")
@@ -72,6 +72,6 @@ def label_value_problems(value: str) -> list[str]:
 
 
 def is_extended_resource(name: str) -> bool:
-    """Whether `name` is an extended resource: of a domain of its own that isn't kubernetes.io's."""
+    """Return whether `name` is an extended resource, which has a domain outside kubernetes.io."""
     native = "/" not in name or "kubernetes.io/" in name
     return not native and not name.startswith("requests.") and not label_key_problems(f"requests.{name}")

@@ -20,7 +20,7 @@ DEFAULT_SCHEDULER_NAME: Final = "default-scheduler"
 
 
 class LeaderElection(Model, frozen=True, kw_only=True):
-    """How replicas agree on the one that schedules."""
+    """The leader election settings."""
 
     leader_elect: bool = True
     lease_duration: Duration = Duration.of_seconds(15)
@@ -84,7 +84,7 @@ class PluginConfig(Model, frozen=True, kw_only=True, gc=True):
 
 
 class Profile(Model, frozen=True, kw_only=True, gc=True):
-    """A scheduler name and what schedules the pods that ask for it."""
+    """A scheduler name and the plugin configuration for its pods."""
 
     scheduler_name: str = ""
     percentage_of_nodes_to_score: Int32 | None = None
@@ -92,7 +92,7 @@ class Profile(Model, frozen=True, kw_only=True, gc=True):
     plugin_config: tuple[PluginConfig, ...] = ()
 
     def args(self, plugin: str) -> PluginArgs | Any:
-        """The arguments of `plugin`, or None if the profile has none for it."""
+        """Return the arguments of `plugin`, or None if the profile has none for it."""
         return next((entry.args for entry in self.plugin_config if entry.name == plugin), None)
 
 
@@ -110,7 +110,7 @@ class ExtenderTLSConfig(Model, frozen=True, kw_only=True):
 
 
 class ExtenderManagedResource(Model, frozen=True, kw_only=True):
-    """An extended resource that an extender looks after."""
+    """An extended resource that an extender manages."""
 
     name: str = ""
     ignored_by_scheduler: bool = False

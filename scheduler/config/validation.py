@@ -33,7 +33,7 @@ REMOVED_DETAIL = f'was invalid in version "v1" (KubeSchedulerConfiguration is ve
 
 
 def validate(config: KubeSchedulerConfiguration, gates: FeatureGates) -> list[FieldError]:
-    """What is wrong with `config`, a defaulted configuration; empty if nothing is."""
+    """Return the errors in a defaulted configuration."""
     errors: list[FieldError] = []
     if config.client_connection.burst < 0:
         at = "clientConnection.burst"
@@ -135,7 +135,7 @@ def _plugin_config_errors(profile: Profile, path: str, gates: FeatureGates) -> l
 
 
 def _queue_sort_errors(profiles: Sequence[Profile]) -> list[FieldError]:
-    """All profiles must sort their queue, which they share, alike."""
+    """Check that all profiles sort their shared queue in the same way."""
     errors = []
     first = profiles[0].plugins.queue_sort
     if len(first.enabled) > 1:

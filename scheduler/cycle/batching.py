@@ -1,7 +1,7 @@
-"""What kube-scheduler counts of opportunistic batching for pods that can't be batched; Berth batches none.
+"""Reports kube-scheduler's opportunistic batching metrics. Berth does not batch, so every pod counts as unbatchable.
 
-Where it is on, kube-scheduler asks for a hint from the pod before in every attempt, and stores the result of every
-decision for the pod after. Pods with spreading constraints, the default ones included, can't make use of either
+With batching on, kube-scheduler asks for a hint from the previous pod in every attempt, and stores every result for the
+next pod. Pods with spread constraints, including the default ones, can use neither
 (pkg/scheduler/framework/runtime/batch.go; SignPod of the plugins).
 """
 
@@ -10,7 +10,6 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 if TYPE_CHECKING:
-    from scheduler.metrics.instruments import CounterSeries, HistogramSeries
     from scheduler.metrics.scheduler_metrics import SchedulerMetrics
 
 NO_HINT: Final = "no_hint"
@@ -19,34 +18,21 @@ NOT_BATCHABLE: Final = "pod_not_batchable"
 
 
 class UnbatchedPods:
-    """The series of one profile, each looked up when it is first needed."""
+    """The batching series of one profile, created on first use."""
 
-    __slots__ = ("_flushed", "_metrics", "_no_hint", "_profile")
+    __slots__ = ("_metrics", "_profile")
 
     def __init__(self, metrics: SchedulerMetrics, profile_name: str) -> None:
         self._metrics = metrics
         self._profile = profile_name
-        self._no_hint: tuple[CounterSeries, HistogramSeries] | None = None
-        self._flushed: dict[str, tuple[CounterSeries, HistogramSeries]] = {}
 
     def filtering(self) -> None:
-        """The PreFilter plugins let the pod in: no hint says on which node to try it first."""
-        if self._no_hint is None:
-            metrics, profile = self._metrics, self._profile
-            duration = metrics.get_node_hint_duration.labels(NO_HINT, profile)
-            self._no_hint = metrics.batch_attempts.labels(profile, NO_HINT), duration
-        attempts, duration = self._no_hint
-        attempts.value += 1
-        duration.observe(0.0)
+        """Count a pod that passed PreFilter and has no node hint."""
+        self._metrics.batch_attempts.labels(self._profile, NO_HINT).inc()
+        self._metrics.get_node_hint_duration.labels(NO_HINT, self._profile).observe(0.0)
 
     def decided(self, feasible: int) -> None:
-        """A node was found among so many feasible ones, and nothing is kept of the others."""
+        """Count a successful decision among `feasible` nodes, whose results are not stored for the next pod."""
         reason = NOT_BATCHABLE if feasible > 1 else EMPTY_LIST
-        series = self._flushed.get(reason)
-        if series is None:
-            metrics, profile = self._metrics, self._profile
-            duration = metrics.store_schedule_results_duration.labels(profile)
-            series = self._flushed[reason] = metrics.batch_cache_flushed.labels(profile, reason), duration
-        flushed, duration = series
-        flushed.value += 1
-        duration.observe(0.0)
+        self._metrics.batch_cache_flushed.labels(self._profile, reason).inc()
+        self._metrics.store_schedule_results_duration.labels(self._profile).observe(0.0)

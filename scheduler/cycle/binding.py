@@ -1,4 +1,7 @@
-"""From a decision to a bound pod: wait for permission, prebind, bind, postbind (bindingCycle in schedule_one.go)."""
+"""Reserves a node for a pod, then waits on Permit and runs PreBind, Bind and PostBind.
+
+Source: bindingCycle in pkg/scheduler/schedule_one.go.
+"""
 
 from __future__ import annotations
 
@@ -10,10 +13,15 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 
 from scheduler.client.extender.interface import ExtenderError
+from scheduler.concurrency.state_lock import StateLock
 from scheduler.cycle import outcome
+from scheduler.cycle.binding_progress import PreBinding, Progress
 from scheduler.cycle.cluster_events import ASSIGNED_POD_DELETE
-from scheduler.cycle.turns import NextTurn
-from scheduler.framework.binding import (
+from scheduler.cycle.deferred import DeferredBatch
+from scheduler.cycle.recheck import recheck
+from scheduler.framework.extenders import EXTENDER
+from scheduler.framework.plugin_metrics import BIND
+from scheduler.framework.runtime.binding import (
     PreFlight,
     begin_bind,
     run_bind,
@@ -22,11 +30,10 @@ from scheduler.framework.binding import (
     run_pre_flights,
     skip_pre_bind,
 )
-from scheduler.framework.extenders import EXTENDER
-from scheduler.framework.recorder import BIND
-from scheduler.framework.reservation import run_unreserve
+from scheduler.framework.runtime.reserve_permit import run_permit, run_reserve, run_unreserve
 from scheduler.framework.status import SKIP, Code, error
 from scheduler.framework.trace import WAIT_ON_PERMIT
+from scheduler.framework.waiting import WaitingPod
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Sequence
@@ -37,10 +44,10 @@ if TYPE_CHECKING:
     from scheduler.cycle.failure import FailureHandler
     from scheduler.framework.cycle import Cycle
     from scheduler.framework.interface import BindPlugin, PreBindPlugin
-    from scheduler.framework.profile import Profile
+    from scheduler.framework.runtime.profile import Profile
     from scheduler.framework.status import Status
     from scheduler.framework.trace import Trace
-    from scheduler.framework.waiting import WaitingPod, WaitingPods
+    from scheduler.framework.waiting import WaitingPods
     from scheduler.metrics.scheduler_metrics import SchedulerMetrics
     from scheduler.queue.entry import QueuedPod
     from scheduler.queue.queue import SchedulingQueue
@@ -50,7 +57,7 @@ log = logging.getLogger(__name__)
 
 
 class Attempt(msgspec.Struct, frozen=True):
-    """A pod on its way to a node. `placed` stands for it in the cluster state; `start` is when the attempt began."""
+    """A pod assumed on a node. `placed` is its record in the cluster state; `start` is when the attempt began."""
 
     profile: Profile
     cycle: Cycle
@@ -58,46 +65,19 @@ class Attempt(msgspec.Struct, frozen=True):
     placed: PodInfo
     node: str
     start: float
+    on_result: Callable[[Attempt, outcome.Failure | None], None] | None = None
+    """If set, receives the result of the binding cycle, and is responsible for the rollback after a failure."""
 
 
-class _Progress:
-    """How far a binding cycle has come: whether the pod is nominated, may be bound by now, and is."""
-
-    __slots__ = ("binding", "bound", "nominated")
-
-    def __init__(self) -> None:
-        self.nominated = False
-        self.binding = False
-        self.bound = False
-
-
-class _PreBinding:
-    """PreBind plugins at work for a pod; `message` says why they were called off, "" if they weren't."""
-
-    __slots__ = ("_work", "message")
-
-    def __init__(self, work: asyncio.Task[Status | None]) -> None:
-        self._work = work
-        self.message = ""
-
-    def cancel(self, message: str) -> bool:
-        if self._work.done():
-            return False
-        if not self.message:
-            self.message = message
-            self._work.cancel(message)
-        return True
-
-
-_BIND_NOW: Final = PreFlight(SKIP, [])
-"""What stands for the pre-flight of a pod that has nothing left to go through but the bind itself."""
+BIND_NOW: Final = PreFlight(SKIP, [])
+"""The pre-flight result that marks a pod for which only the bind remains."""
 
 
 class BindingCycle:
-    """Sees decisions through.
+    """Binds pods to their chosen nodes, and rolls back on failure.
 
-    With `nominating` (gate NominatedNodeNameForExpectation) a pod is nominated to the node that it waits for. `spawn`
-    begins a binding cycle that has to be run after all.
+    With `nominating` (feature gate NominatedNodeNameForExpectation), a pod that has to wait is nominated to its node.
+    `spawn` starts a task for a binding cycle that needs one. Rollbacks wait for `lock`.
     """
 
     def __init__(
@@ -111,7 +91,11 @@ class BindingCycle:
         *,
         spawn: Callable[[Coroutine[Any, Any, None]], None],
         nominating: bool = True,
+        lock: StateLock | None = None,
+        bind_clears_nomination: Callable[[], bool] = lambda: True,
     ) -> None:
+        self._bind_clears_nomination = bind_clears_nomination
+        self._lock = lock or StateLock()
         self._state = state
         self._queue = queue
         self._waiting = waiting
@@ -121,108 +105,160 @@ class BindingCycle:
         self._nominating = nominating
         self._spawn = spawn
         self._awaited = 0
-        self._beginning = NextTurn(self._begin)
-        self._answers = NextTurn(self._answered)
-        self._all_answered = asyncio.Event()
-        self._all_answered.set()
-        self._pre_binding: dict[str, _PreBinding] = {}
+        self._starts = DeferredBatch(self._begin)
+        self._responses = DeferredBatch(self._on_response)
+        self._idle = asyncio.Event()
+        self._idle.set()
+        self._pre_binding: dict[str, PreBinding] = {}
 
     def cancel_pre_bind(self, uid: str, message: str) -> bool:
-        """Call the PreBind plugins of a pod off; False if it is not in that phase."""
+        """Cancel a pod's PreBind plugins. Return False if the pod is not in PreBind."""
         found = self._pre_binding.get(uid)
         return found is not None and found.cancel(message)
 
     @property
     def awaited(self) -> int:
-        """How many pods are to be bound, or being bound, without a task."""
+        """The number of binds that are queued or in flight without a task."""
         return self._awaited
 
-    async def answered(self) -> None:
-        """Wait until there are none."""
-        await self._all_answered.wait()
+    async def wait_for_responses(self) -> None:
+        """Wait until `awaited` is zero."""
+        await self._idle.wait()
+
+    def reserve(
+        self, profile: Profile, cycle: Cycle, entry: QueuedPod, node: str, start: float
+    ) -> Attempt | outcome.Failure:
+        """Assume the pod on the node, and run the Reserve and Permit plugins."""
+        try:
+            placed = self._state.assume(entry.pod, node)
+        except ValueError as exc:
+            return outcome.error(str(exc))
+        self._state.nominations.remove(placed.uid)
+        waits: dict[str, float] = {}
+        rejection = run_reserve(profile.reserve, cycle, node)
+        if rejection is None:
+            rejection, waits = run_permit(profile.permit, cycle, node)
+        if rejection is not None:
+            self.unreserve(profile, cycle, placed.uid, node)
+            return outcome.of_status(rejection)
+        if waits:
+            self._waiting.add(WaitingPod(placed, waits))
+        return Attempt(profile, cycle, entry, placed, node, start)
+
+    def confirm(self, attempt: Attempt) -> bool:
+        """Return whether the pod still fits on its node. If not, roll the attempt back and requeue the pod."""
+        try:
+            reason = recheck(attempt.profile, attempt.cycle)
+        except Exception as exc:
+            log.exception("Rechecking the node of pod %s failed", attempt.placed.key)
+            reason = f"{type(exc).__name__}: {exc}"
+        if reason:
+            self.stop_waiting(attempt)
+            self._undo(attempt, outcome.error(f'node "{attempt.node}" changed during the attempt: {reason}'))
+        return not reason
+
+    def stop_waiting(self, attempt: Attempt) -> None:
+        """End the Permit wait of an attempt that is abandoned."""
+        self._waiting.reject(attempt.placed.uid)
+        self._waiting.remove(attempt.placed.uid)
 
     def begin(self, attempt: Attempt) -> None:
-        """See to the pod beside scheduling.
+        """Start the binding cycle in the background.
 
-        It takes no task where only the answer to the bind is awaited. That is so for nearly all pods: no plugin has
-        anything to do before it, or wants the pod to wait.
+        Most pods have no PreBind work and no Permit wait. They need no task: a callback handles the bind response.
         """
-        self._awaited += 1
-        self._all_answered.clear()
+        self._start_awaited()
         if self._waiting.get(attempt.placed.uid) is None:
-            self._beginning.add(attempt)
+            self._starts.add(attempt)
         else:
             self._begin(attempt)
 
-    def _begin(self, attempt: Attempt) -> None:
-        profile, cycle, node, uid = attempt.profile, attempt.cycle, attempt.node, attempt.placed.uid
-        flight = run_pre_flights(profile.pre_bind, cycle, node) if self._nominating else None
+    def pre_flight(self, attempt: Attempt) -> PreFlight | None:
+        """Return the PreBindPreFlight result: None if that is disabled, and BIND_NOW if only the bind remains."""
+        cycle, uid = attempt.cycle, attempt.placed.uid
+        flight = run_pre_flights(attempt.profile.pre_bind, cycle, attempt.node) if self._nominating else None
         idle = flight is not None and flight.status is not None and flight.status.code is Code.SKIP
-        if not idle or cycle.extenders or self._waiting.get(uid) is not None:
-            self._run_beside(attempt, flight)
-            return
-        self._queue.done(uid)
-        skip_pre_bind(cycle)
-        if not begin_bind(profile.bind, cycle, node, lambda bound: self._answers.add((attempt, bound))):
-            self._run_beside(attempt, _BIND_NOW)
+        return BIND_NOW if idle and not cycle.extenders and self._waiting.get(uid) is None else flight
 
-    def _answered(self, answer: tuple[Attempt, bool]) -> None:
-        """The API server has answered to a bind that no task waits for."""
-        attempt, bound = answer
+    def bind_now(self, attempt: Attempt) -> None:
+        """Like `begin`, for a pod whose pre-flight result is BIND_NOW."""
+        self._start_awaited()
+        self._send(attempt)
+
+    def _begin(self, attempt: Attempt) -> None:
+        flight = self.pre_flight(attempt)
+        if flight is BIND_NOW:
+            self._send(attempt)
+        else:
+            self._run_in_task(attempt, flight)
+
+    def _send(self, attempt: Attempt) -> None:
+        profile, cycle, node = attempt.profile, attempt.cycle, attempt.node
+        self._queue.done(attempt.placed.uid)
+        skip_pre_bind(cycle)
+        if not begin_bind(profile.bind, cycle, node, lambda bound: self._responses.add((attempt, bound))):
+            self._run_in_task(attempt, BIND_NOW)
+
+    def _on_response(self, response: tuple[Attempt, bool]) -> None:
+        """Handle the response to a bind that was sent without a task."""
+        attempt, bound = response
         if not bound:
-            self._run_beside(attempt, _BIND_NOW)
+            self._run_in_task(attempt, BIND_NOW)
             return
         try:
             self._succeeded(attempt)
-        except Exception:  # the pod is bound all the same, as in `run`
+        except Exception:  # the pod is bound regardless, as in `run`
             log.exception("Binding cycle of pod %s failed", attempt.placed.key)
         if attempt.cycle.trace is not None:
             attempt.cycle.trace.end()
         self._end_awaited()
 
-    def _run_beside(self, attempt: Attempt, flight: PreFlight | None) -> None:
+    def _run_in_task(self, attempt: Attempt, flight: PreFlight | None) -> None:
         self._spawn(self.run(attempt, flight))
         self._end_awaited()
+
+    def _start_awaited(self) -> None:
+        self._awaited += 1
+        self._idle.clear()
 
     def _end_awaited(self) -> None:
         self._awaited -= 1
         if not self._awaited:
-            self._all_answered.set()
+            self._idle.set()
 
     async def run(self, attempt: Attempt, flight: PreFlight | None) -> None:
-        """Bind the pod; whatever goes wrong is undone, and the pod put back into the queue.
+        """Bind the pod. On failure, roll back and requeue it.
 
-        If this is cancelled before the bind has begun, the decision is taken back silently. After that the pod may be
-        bound, so it keeps its place.
+        Cancellation before the bind starts rolls back silently. After that the pod may be bound, so it stays assumed.
         """
-        progress = _Progress()
+        progress = Progress()
         trace = attempt.cycle.trace
         try:
-            failure = await self._carry_out(attempt, progress, flight)
+            failure = await self._run_steps(attempt, progress, flight)
         except asyncio.CancelledError:
             if not progress.binding:
-                self.unreserve(attempt.profile, attempt.cycle, attempt.placed.uid, attempt.node)
+                self._lock.call(self.unreserve, attempt.profile, attempt.cycle, attempt.placed.uid, attempt.node)
             self._queue.done(attempt.placed.uid)
             raise
-        except Exception as problem:
+        except Exception as exc:
             log.exception("Binding cycle of pod %s failed", attempt.placed.key)
-            failure = None if progress.bound else outcome.error(f"{type(problem).__name__}: {problem}")
+            failure = None if progress.bound else outcome.error(f"{type(exc).__name__}: {exc}")
         if failure is not None:
-            self._undo(attempt, failure, nominated=progress.nominated)
-        if trace is not None:
-            trace.end(None if failure is None else (failure.rejected, failure.message))
+            self._lock.call(lambda: self._undo(attempt, failure, nominated=progress.nominated))
+        elif trace is not None:
+            trace.end()
 
     def unreserve(self, profile: Profile, cycle: Cycle, uid: str, node: str) -> bool:
-        """Take a decision back; whether the pod was still assumed."""
+        """Run Unreserve and forget the pod. Return whether it was still assumed."""
         run_unreserve(profile.reserve, cycle, node)
         return self._state.forget(uid) is not None
 
-    async def _carry_out(
-        self, attempt: Attempt, progress: _Progress, flight: PreFlight | None
+    async def _run_steps(
+        self, attempt: Attempt, progress: Progress, flight: PreFlight | None
     ) -> outcome.Failure | None:
-        """`flight` is what the PreBind plugins have said to the node, None where they were not asked."""
-        if flight is not _BIND_NOW:
-            failure = await self._prepare(attempt, progress, flight)
+        """Run the remaining steps and return any failure. `flight` is the PreBindPreFlight result, if that ran."""
+        if flight is not BIND_NOW:
+            failure = await self.prepare(attempt, progress, flight)
             if failure is not None:
                 return failure
         profile, cycle, node = attempt.profile, attempt.cycle, attempt.node
@@ -234,25 +270,26 @@ class BindingCycle:
         self._succeeded(attempt)
         return None
 
-    async def _prepare(self, attempt: Attempt, progress: _Progress, flight: PreFlight | None) -> outcome.Failure | None:
-        """All that comes before the bind."""
+    async def prepare(self, attempt: Attempt, progress: Progress, flight: PreFlight | None) -> outcome.Failure | None:
+        """Nominate the pod if it has to wait, wait on Permit, and run PreBind."""
         cycle, node, placed = attempt.cycle, attempt.node, attempt.placed
         waiting = self._waiting.get(placed.uid)
         if flight is not None:
             status, active = flight
             if status is not None and status.code is not Code.SKIP:
                 return outcome.error(status.message)
-            if (status is None or waiting is not None) and placed.nominated_node_name != node:
-                # Tell others (an autoscaler, say) where the pod is about to go, since that takes a while.
+            delayed = status is None or waiting is not None
+            if delayed and placed.nominated_node_name != node and self._bind_clears_nomination():
+                # Binding will take a while, so publish the node for components such as autoscalers.
                 self._writer.patch_pod_status(placed.namespace, placed.name, placed.uid, nominated_node_name=node)
                 progress.nominated = True
         else:
             active = [[plugin] for plugin in attempt.profile.pre_bind]
         if waiting is not None:
-            refusal = await self._wait(waiting, cycle.trace)
-            if refusal is not None:
-                return outcome.of_status(refusal)
-        # From here on nothing makes the pod unschedulable, so no events need be kept for it.
+            rejection = await self._wait(waiting, cycle.trace)
+            if rejection is not None:
+                return outcome.of_status(rejection)
+        # The pod can no longer become unschedulable, so the queue can stop recording events for it.
         self._queue.done(placed.uid)
         if not active:
             skip_pre_bind(cycle)
@@ -263,7 +300,7 @@ class BindingCycle:
     async def _pre_bind(self, attempt: Attempt, active: list[list[PreBindPlugin]]) -> Status | None:
         cycle, node, uid = attempt.cycle, attempt.node, attempt.placed.uid
         work = asyncio.get_running_loop().create_task(run_pre_bind(active, cycle, node))
-        found = self._pre_binding[uid] = _PreBinding(work)
+        found = self._pre_binding[uid] = PreBinding(work)
         try:
             status = await work
         except asyncio.CancelledError:
@@ -275,7 +312,7 @@ class BindingCycle:
         return status or (error(found.message) if found.message else None)
 
     async def _bind(self, plugins: Sequence[BindPlugin], cycle: Cycle, node: str) -> Status | None:
-        """Extenders come before plugins."""
+        """Bind through an extender if one handles the pod, otherwise through the Bind plugins."""
         start = time.perf_counter()
         failure: str | None = None
         binder = EXTENDER
@@ -283,8 +320,8 @@ class BindingCycle:
             binder = await cycle.extenders.bind(node)
             if not binder:
                 return await run_bind(plugins, cycle, node)
-        except ExtenderError as problem:
-            failure = str(problem)
+        except ExtenderError as exc:
+            failure = str(exc)
         if cycle.trace is not None:
             code = Code.SUCCESS if failure is None else Code.ERROR
             cycle.trace.step(BIND, time.perf_counter() - start, code, binder, failure or "")
@@ -306,6 +343,8 @@ class BindingCycle:
 
     def _succeeded(self, attempt: Attempt) -> None:
         profile, placed, entry = attempt.profile, attempt.placed, attempt.entry
+        if attempt.on_result is not None:
+            attempt.on_result(attempt, None)
         self._failures.record(
             profile,
             placed,
@@ -324,19 +363,24 @@ class BindingCycle:
         self._queue.bound(entry)
         run_post_bind(profile.post_bind, attempt.cycle, attempt.node)
 
-    def _undo(self, attempt: Attempt, failure: outcome.Failure, *, nominated: bool) -> None:
-        """Free what the pod held and let others have it (handleBindingCycleError)."""
+    def _undo(self, attempt: Attempt, failure: outcome.Failure, *, nominated: bool = False) -> None:
+        """Release the pod's resources, requeue it, and notify the queue (handleBindingCycleError)."""
+        if attempt.on_result is not None:
+            attempt.on_result(attempt, failure)
+            return
         placed = attempt.placed
         freed = self.unreserve(attempt.profile, attempt.cycle, placed.uid, attempt.node)
 
-        def tell() -> None:
+        def notify_queue() -> None:
             if freed:
                 self._queue.move_all(ASSIGNED_POD_DELETE, placed, None, only=lambda pod: pod.uid != placed.uid)
 
-        # A pod that was turned down must not be woken by what it freed itself, so others hear of it afterwards.
+        # The resources that a rejected pod frees must not wake that pod, so requeue it before sending the event.
         if not failure.rejected:
-            tell()
-        asked_for = attempt.node if nominated else ""
-        self._failures.handle(attempt.profile, attempt.entry, failure, attempt.start, nominated_to=asked_for)
+            notify_queue()
+        nominated_to = attempt.node if nominated else ""
+        self._failures.handle(attempt.profile, attempt.entry, failure, attempt.start, nominated_to=nominated_to)
         if failure.rejected:
-            tell()
+            notify_queue()
+        if attempt.cycle.trace is not None:
+            attempt.cycle.trace.end((failure.rejected, failure.message))

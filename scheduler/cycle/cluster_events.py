@@ -1,4 +1,4 @@
-"""From a changed object to the cluster events that it stands for (pkg/scheduler/framework/events.go)."""
+"""Derives cluster events from changes to pods and nodes (pkg/scheduler/framework/events.go)."""
 
 from __future__ import annotations
 
@@ -21,21 +21,22 @@ UNSCHEDULED_POD_DELETE: Final = ClusterEvent(EventResource.UNSCHEDULED_POD, Acti
 NODE_ADD: Final = ClusterEvent(EventResource.NODE, ActionType.ADD)
 NODE_DELETE: Final = ClusterEvent(EventResource.NODE, ActionType.DELETE)
 
-_SOMETHING: Final = {
+_GENERIC_UPDATE: Final = {
     resource: ClusterEvent(resource, ActionType.UPDATE)
     for resource in (EventResource.ASSIGNED_POD, EventResource.TARGET_POD, EventResource.UNSCHEDULED_POD)
 }
-"""An update that changed nothing of what scheduling looks at."""
+"""By resource, the event for an update that changed no field relevant to scheduling."""
 
 
 def pod_events(old: PodInfo, new: PodInfo, *, target: bool) -> list[ClusterEvent]:
-    """What changed in a pod that matters; `target` if the pod waiting for it is that very pod."""
+    """Return the events for a pod update. `target` means that the updated pod is the one being requeued."""
     if new.node_name:
         resource = EventResource.ASSIGNED_POD
     else:
         resource = EventResource.TARGET_POD if target else EventResource.UNSCHEDULED_POD
-    if old.shape is new.shape and old.usage is new.usage and old.gates == new.gates:
-        return [_SOMETHING[resource]]
+    same_claims = old.claim_statuses == new.claim_statuses and old.extended_claim_status == new.extended_claim_status
+    if same_claims and old.shape is new.shape and old.usage is new.usage and old.gates == new.gates:
+        return [_GENERIC_UPDATE[resource]]
     actions = []
     if old.shape.labels != new.shape.labels:
         actions.append(ActionType.UPDATE_POD_LABEL)
@@ -49,11 +50,13 @@ def pod_events(old: PodInfo, new: PodInfo, *, target: bool) -> list[ClusterEvent
         actions.append(ActionType.UPDATE_POD_SCHEDULING_GATES_ELIMINATED)
     if len(old.shape.pod.spec.tolerations) != len(new.shape.pod.spec.tolerations):
         actions.append(ActionType.UPDATE_POD_TOLERATION)
+    if not same_claims:
+        actions.append(ActionType.UPDATE_POD_GENERATED_RESOURCE_CLAIM)
     return [ClusterEvent(resource, action) for action in actions or (ActionType.UPDATE,)]
 
 
 def node_events(old: Node, new: Node) -> list[ClusterEvent]:
-    """What changed in a node that matters; nothing, if nothing did."""
+    """Return the events for a node update: none if no field relevant to scheduling changed."""
     actions = []
     if old.spec.unschedulable and not new.spec.unschedulable:
         actions.append(ActionType.UPDATE_NODE_TAINT)
@@ -73,7 +76,7 @@ def node_events(old: Node, new: Node) -> list[ClusterEvent]:
 
 
 def _less(smaller: Mapping[str, int], larger: Mapping[str, int]) -> bool:
-    """Whether any resource of `larger` is requested less in `smaller`, or no longer."""
+    """Return whether any resource in `larger` is lower in `smaller`, or missing from it."""
     return any(resource not in smaller or smaller[resource] < amount for resource, amount in larger.items())
 
 

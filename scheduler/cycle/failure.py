@@ -1,14 +1,19 @@
-"""What becomes of a pod whose attempt failed: back into the queue, an event, a condition (handleSchedulingFailure)."""
+"""Handles a failed attempt: requeues the pod, records an event and sets a condition (handleSchedulingFailure)."""
 
 from __future__ import annotations
 
 import logging
 import time
 from datetime import UTC, datetime
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from scheduler.api.objects import PodCondition
+from scheduler.client.events import truncate_note
 from scheduler.cycle import outcome
+from scheduler.cycle.outcome import Failure
+from scheduler.framework.runtime.post_filter import run_post_filters
+from scheduler.framework.status import Code
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -17,9 +22,10 @@ if TYPE_CHECKING:
     from scheduler.cache.state import ClusterState
     from scheduler.client.events import EventRecorder
     from scheduler.client.interface import Writer
-    from scheduler.cycle.outcome import Failure
+    from scheduler.cycle.algorithm import FitError
     from scheduler.cycle.tracker import UnscheduledPods
-    from scheduler.framework.profile import Profile
+    from scheduler.framework.cycle import Cycle
+    from scheduler.framework.runtime.profile import Profile
     from scheduler.metrics.scheduler_metrics import SchedulerMetrics
     from scheduler.queue.entry import QueuedPod
     from scheduler.queue.queue import SchedulingQueue
@@ -27,12 +33,23 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 _SCHEDULED: Final = "PodScheduled"
-_LONGEST_NOTE: Final = 1024
-_CUT: Final = " ..."
+
+
+def after_fit_error(profile: Profile, cycle: Cycle, fit_error: FitError) -> Failure:
+    """Run the PostFilter plugins for a pod that fits on no node (RunPostFilterPlugins)."""
+    rejections = fit_error.rejections
+    plugins, pending = frozenset(rejections.rejecting_plugins()), frozenset(rejections.pending_plugins())
+    if not profile.post_filter:
+        return Failure(outcome.UNSCHEDULABLE, rejections.message(), plugins, pending)
+    result = run_post_filters(profile.post_filter, cycle)
+    if result.code is Code.ERROR:
+        log.error("PostFilter plugins failed for pod %s: %s", cycle.pod.key, result.message)
+    message = rejections.message(result.message)
+    return Failure(outcome.UNSCHEDULABLE, message, plugins, pending, result.nominated_node)
 
 
 class FailureHandler:
-    """Puts pods back, and tells their owners why."""
+    """Requeues pods whose attempt failed, and reports the reason."""
 
     def __init__(
         self,
@@ -53,9 +70,9 @@ class FailureHandler:
     def handle(
         self, profile: Profile, entry: QueuedPod, failure: Failure, start: float, *, nominated_to: str = ""
     ) -> None:
-        """An attempt that began at `start` (perf_counter) failed.
+        """Handle the failure of an attempt that began at `start` (perf_counter).
 
-        `nominated_to` is a node that the attempt itself has nominated the pod to, which may not have been heard of yet.
+        `nominated_to` is a node that this attempt nominated the pod to. The informer may not have delivered that yet.
         """
         result = "unschedulable" if failure.rejected else "error"
         self._metrics.attempt(result, profile.name).observe(time.perf_counter() - start)
@@ -69,41 +86,44 @@ class FailureHandler:
         pod = self._unscheduled.get(entry.pod.uid)
         if pod is not None:
             entry.pod = pod
-            self._put_back(entry)
+            self._requeue(entry)
             node = pod.nominated_node_name if failure.nominated_node is None else failure.nominated_node
             self._state.nominations.add(pod, node)
             self.warn(profile, pod, failure.message, version=entry.written.version(pod.resource_version))
             if self._patch(pod, failure, nominated_to or pod.nominated_node_name):
                 entry.written.note(pod.resource_version)
+                if self._writer.pending_status(pod.uid) is not None:
+                    self._queue.write_barrier.close_until(partial(self._writer.status_written, pod.uid))
             return
         self._queue.done(entry.pod.uid)
         self._state.nominations.remove(entry.pod.uid)
         if not self._unscheduled.has_name(entry.pod.namespace, entry.pod.name):
-            # Gone, or bound by somebody else. The event tells what this attempt came to; the condition is not touched,
+            # The pod was deleted or bound elsewhere. Record the attempt's result, but leave the condition alone,
             # since it would call a bound pod unschedulable.
             self.warn(profile, entry.pod, failure.message)
 
-    def _put_back(self, entry: QueuedPod) -> None:
+    def _requeue(self, entry: QueuedPod) -> None:
         try:
             self._queue.add_unschedulable(entry)
-        except ValueError as problem:
-            log.error("%s", problem)
+        except ValueError as exc:
+            log.error("%s", exc)
+
+    def clear_nomination(self, pod: PodInfo) -> None:
+        """Clear the nominated node in a pod's status."""
+        self._writer.patch_pod_status(pod.namespace, pod.name, pod.uid, nominated_node_name="")
 
     def warn(self, profile: Profile, pod: PodInfo, note: str, *, version: str | None = None) -> None:
-        """A FailedScheduling event; a note that is too long for the API is cut.
+        """Record a FailedScheduling event, truncating the note to the API's limit.
 
-        `version` is a name of the pod's version where that is not the known resourceVersion.
+        `version` identifies the pod's version, if that differs from the known resourceVersion.
         """
-        encoded = note.encode()
-        if len(encoded) > _LONGEST_NOTE:
-            note = encoded[: _LONGEST_NOTE - len(_CUT)].decode(errors="ignore") + _CUT
         self.record(
             profile,
             pod,
             type_="Warning",
             reason="FailedScheduling",
             action="Scheduling",
-            note=note,
+            note=truncate_note(note),
             version=version,
         )
 
@@ -118,14 +138,14 @@ class FailureHandler:
         note: str,
         version: str | None = None,
     ) -> None:
-        """An event about a pod, reported by its profile."""
+        """Record an event about a pod, with its profile as the reporter."""
         recorder = self._recorders[profile.name]
         recorder.record(pod.reference, type=type_, reason=reason, action=action, note=note, version=version)
 
     def _patch(self, pod: PodInfo, failure: Failure, nominated_now: str) -> bool:
-        """Write what changes in the pod's status; whether anything does.
+        """Patch the pod's status if it changed, and return whether it did.
 
-        What was written and not yet answered counts as there, since kube-scheduler waits for each answer.
+        A patch in flight counts as applied, because kube-scheduler waits for each response.
         """
         old = pod.scheduled_condition
         pending = self._writer.pending_status(pod.uid)

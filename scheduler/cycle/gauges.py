@@ -1,4 +1,4 @@
-"""What is read from a scheduler at each scrape rather than counted along."""
+"""Gauges that are read from the scheduler at scrape time."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ if TYPE_CHECKING:
     from scheduler.cycle.scheduler import Scheduler
 
 POD_POPPED: Final = "PodPopped"
-"""Stands in the metric inflight_events for the pods in flight themselves."""
+"""The label under which inflight_events counts the in-flight pods themselves."""
 
 _BINDING: Final = "binding"
 _PRIORITIZING_EXTENDER: Final = "prioritizing_extender"
@@ -20,12 +20,12 @@ if TYPE_CHECKING:
 
 
 def wire(scheduler: Scheduler) -> None:
-    """Let the scheduler's metrics read its gauges: queue, cache, events in flight and binding cycles."""
+    """Register the callbacks for the gauges of the queue, cache, in-flight events and binding cycles."""
     metrics, queue, state = scheduler.metrics, scheduler.queue, scheduler.state
 
     def pending_pods() -> Values:
         counts: dict[tuple[str, ...], float] = {(place,): count for place, count in queue.counts().items()}
-        # Of pod groups, which are not scheduled as such.
+        # These two queues hold pod groups, which Berth does not schedule as groups.
         return {**counts, ("incomplete",): 0, ("pending",): 0}
 
     def queued_entities() -> Values:
@@ -43,7 +43,7 @@ def wire(scheduler: Scheduler) -> None:
     def goroutines() -> Values:
         values: dict[tuple[str, ...], float] = {(_BINDING,): scheduler.binding}
         if scheduler.algorithm.extenders_scored:
-            values[_PRIORITIZING_EXTENDER,] = 0  # nothing is scraped while the cycle waits for them
+            values[_PRIORITIZING_EXTENDER,] = 0  # the series exists, but calls in flight are not counted
         return values
 
     metrics.pending_pods.read(pending_pods)

@@ -1,10 +1,13 @@
-"""From the informers into cluster state and queue (pkg/scheduler/eventhandlers.go)."""
+"""Applies informer events to the cluster state and the queue (pkg/scheduler/eventhandlers.go)."""
 
 from __future__ import annotations
 
 import time
 from typing import TYPE_CHECKING, Any
 
+from scheduler.api.conditions import is_terminal
+from scheduler.api.unreadable import require_complete
+from scheduler.cache.nodes import allocatable_amounts
 from scheduler.cycle.cluster_events import (
     ASSIGNED_POD_ADD,
     ASSIGNED_POD_DELETE,
@@ -17,6 +20,7 @@ from scheduler.cycle.cluster_events import (
     node_events,
     pod_events,
 )
+from scheduler.cycle.isolation import ObjectErrors, node_placeholder, pod_placeholder
 from scheduler.framework.events import ActionType, ClusterEvent, EventResource
 
 if TYPE_CHECKING:
@@ -27,13 +31,14 @@ if TYPE_CHECKING:
     from scheduler.cycle.scheduler import Scheduler
     from scheduler.metrics.instruments import HistogramSeries
 
-_RESOURCES = {resource.value.rsplit("/", 1)[-1]: resource for resource in EventResource}
-
 
 class EventHandlers:
-    """Handlers for informers; each takes (old, new), None where there is no such version.
+    """Informer event handlers. Each takes (old, new): `old` is None for an add, and `new` is None for a delete.
 
     `responsible` are the scheduler names of the profiles.
+
+    Each handler reads its object completely before it changes the state, and isolates an object that cannot be read.
+    An exception after that point is a bug that may have corrupted the state, so it propagates.
     """
 
     def __init__(self, scheduler: Scheduler, responsible: Collection[str]) -> None:
@@ -42,43 +47,95 @@ class EventHandlers:
         self._queue = scheduler.queue
         self._responsible = frozenset(responsible)
         self._handling: dict[str, HistogramSeries] = {}
+        self.errors = ObjectErrors(scheduler)
+        self._queue.plugin_errors.on_error = self.errors.plugin_failed
 
     # nodes
 
     def node(self, _old: Node | None, new: Node | None) -> None:
-        """A node came, changed or went. What it was before is taken from the state."""
+        """Handle a node add, update or delete. The previous version comes from the cluster state."""
         start = time.perf_counter()
         name = (new or _old).metadata.name  # type: ignore[union-attr]
         row = self._state.nodes.rows.get(name)
         old = None if row is None else self._state.nodes.node(row)
         if new is None:
             if old is not None:
+                self.errors.clear(old)
                 self._queue.move_all(NODE_DELETE, old, None)
                 self._state.remove_node(name)
-                self._handled(NODE_DELETE, start)
+                self._observe_duration(NODE_DELETE, start)
             return
+        try:
+            require_complete(new.metadata)
+            allocatable_amounts(new)
+        except Exception as exc:
+            self.errors.report(new, exc, "it accepts no new pods")
+            new = node_placeholder(new)
+        else:
+            self.errors.clear(new)
         self._state.set_node(new)
         if old is None:
             self._queue.move_all(NODE_ADD, None, new)
-            self._handled(NODE_ADD, start)
+            self._observe_duration(NODE_ADD, start)
             return
         for event in node_events(old, new):
             self._queue.move_all(event, old, new)
-            self._handled(event, start)
+            self._observe_duration(event, start)
 
     # pods
 
     def pod(self, old: Pod | None, new: Pod | None) -> None:
-        """A pod came, changed or went. `old` need have no more than its metadata."""
+        """Handle a pod add, update or delete. Only the metadata of `old` is read."""
         if new is None:
             assert old is not None
-            self._pod_gone(old.metadata.uid)
+            self.errors.clear(old)
+            self._forget_pod(old.metadata.uid)
             return
-        pod = self._state.info(new)
-        if pod.node_name:
+        pod = self._read_pod(new)
+        if pod is not None:
+            self._set_pod(new, pod)
+
+    def _set_pod(self, new: Pod, pod: PodInfo) -> None:
+        groups = self._scheduler.groups
+        if groups is not None and is_terminal(new):  # Finished pods are watched only for their groups.
+            self._pod_gone(pod.uid)
+        elif pod.node_name:
             self._assigned(pod)
         elif pod.scheduler_name in self._responsible:
             self._unassigned(pod)
+        elif pod.terminating and self._state.is_assumed(pod.uid):
+            self._assumed_gone(pod.uid)
+        if groups is not None:
+            groups.set_pod(new, pod)
+
+    def _read_pod(self, pod: Pod) -> PodInfo | None:
+        """Return the record of a pod, or isolate the pod and return None."""
+        try:
+            require_complete(pod.metadata)
+            record = self._state.info(pod)
+        except Exception as exc:
+            self._isolate_pod(pod, exc)
+            return None
+        self.errors.clear(pod)
+        return record
+
+    def _isolate_pod(self, pod: Pod, exc: Exception) -> None:
+        uid = pod.metadata.uid
+        assumed, known = self._state.is_assumed(uid), self._state.pods.get(uid)
+        node_name = pod.spec.node_name or (known.node_name if known is not None and not assumed else "")
+        if node_name:
+            self.errors.report(pod, exc, f"node {node_name} accepts no new pods")
+            self._set_pod(pod, pod_placeholder(pod, node_name, self._state))
+        elif assumed:  # its bind may be in flight, so it stays assumed
+            self.errors.report(pod, exc, "this version is ignored")
+        else:
+            self.errors.report(pod, exc, "it is ignored until it changes")
+            self._forget_pod(uid)
+
+    def _forget_pod(self, uid: str) -> None:
+        self._pod_gone(uid)
+        if self._scheduler.groups is not None:
+            self._scheduler.groups.remove_pod(uid)
 
     def _assigned(self, pod: PodInfo) -> None:
         start = time.perf_counter()
@@ -86,18 +143,20 @@ class EventHandlers:
         old = self._state.set_pod(pod)
         if old is None or was_assumed:
             self._queue.move_all(ASSIGNED_POD_ADD, None, pod)
-            self._handled(ASSIGNED_POD_ADD, start)
+            self._observe_duration(ASSIGNED_POD_ADD, start)
         else:
             for event in pod_events(old, pod, target=False):
                 self._queue.move_all(event, old, pod)
-                self._handled(event, start)
-            self._handled(ASSIGNED_POD_UPDATE, start)
+                self._observe_duration(event, start)
+            if old.usage.unknown and not pod.usage.unknown:  # its node accepts pods again
+                self._queue.move_all(ASSIGNED_POD_DELETE, old, None)
+            self._observe_duration(ASSIGNED_POD_UPDATE, start)
         start = time.perf_counter()
-        waited = self._scheduler.unscheduled.remove(pod.uid)
-        if waited is not None:
-            if not was_assumed:  # else it was popped long ago
-                self._queue.delete(waited)
-            self._handled(UNSCHEDULED_POD_DELETE, start)
+        unscheduled = self._scheduler.unscheduled.remove(pod.uid)
+        if unscheduled is not None:
+            if not was_assumed:  # an assumed pod has already left the queue
+                self._queue.delete(unscheduled)
+            self._observe_duration(UNSCHEDULED_POD_DELETE, start)
 
     def _unassigned(self, pod: PodInfo) -> None:
         start = time.perf_counter()
@@ -105,7 +164,7 @@ class EventHandlers:
         self._scheduler.unscheduled.set(pod)
         if old is None:
             self._queue.add(pod)
-            self._handled(UNSCHEDULED_POD_ADD, start)
+            self._observe_duration(UNSCHEDULED_POD_ADD, start)
             return
         if old.resource_version == pod.resource_version and pod.resource_version:
             return
@@ -117,30 +176,30 @@ class EventHandlers:
             if old.nominated_node_name and old.nominated_node_name != pod.nominated_node_name:
                 self._nomination_gone(old)
         for event in {UNSCHEDULED_POD_UPDATE, *pod_events(old, pod, target=False)}:
-            self._handled(event, start)
+            self._observe_duration(event, start)
 
     def _pod_gone(self, uid: str) -> None:
         start = time.perf_counter()
-        waited = self._scheduler.unscheduled.remove(uid)
-        if waited is not None:
-            self._queue.delete(waited)
+        unscheduled = self._scheduler.unscheduled.remove(uid)
+        if unscheduled is not None:
+            self._queue.delete(unscheduled)
             if self._state.is_assumed(uid):
                 self._assumed_gone(uid)
-            elif waited.nominated_node_name:
-                self._nomination_gone(waited)
-            self._handled(UNSCHEDULED_POD_DELETE, start)
+            elif unscheduled.nominated_node_name:
+                self._nomination_gone(unscheduled)
+            self._observe_duration(UNSCHEDULED_POD_DELETE, start)
             return
         old = self._state.remove_pod(uid)
         if old is not None:
             self._queue.move_all(ASSIGNED_POD_DELETE, old, None)
-            self._handled(ASSIGNED_POD_DELETE, start)
+            self._observe_duration(ASSIGNED_POD_DELETE, start)
 
     def _nomination_gone(self, pod: PodInfo) -> None:
-        """A pod held room on the node it was nominated to, against pods that matter no more than it does."""
+        """Requeue pods of equal or lower priority, for which the pod's nomination blocked capacity."""
         self._queue.move_all(ASSIGNED_POD_DELETE, pod, None, only=lambda other: other.priority <= pod.priority)
 
     def _assumed_gone(self, uid: str) -> None:
-        """A pod on its way to a node is being deleted: free what it holds (handleAssumedPodDeletion)."""
+        """Release the resources of an assumed pod that is being deleted (handleAssumedPodDeletion)."""
         placed = self._state.pods.get(uid)
         if placed is None:
             return
@@ -151,28 +210,44 @@ class EventHandlers:
     # everything else
 
     def namespace(self, old: Namespace | None, new: Namespace | None) -> None:
-        """A namespace came, changed or went."""
+        """Handle a namespace add, update or delete."""
+        if not self._is_readable(old, new):
+            return
         if new is not None:
             self._state.set_namespace(new)
         elif old is not None:
             self._state.remove_namespace(old.metadata.name)
 
     def other(self, kind: str, old: Any, new: Any) -> None:
-        """An object of a kind that plugins look up."""
+        """Handle an add, update or delete of any other kind that plugins read."""
+        if not self._is_readable(old, new):
+            return
         start = time.perf_counter()
+        if old is not None:  # the informer's previous version may be one that was ignored
+            meta = old.metadata
+            old = self._state.objects.get(kind, meta.namespace, meta.name) or (old if new is None else None)
         if new is not None:
             self._state.set_object(kind, new)
         else:
             self._state.remove_object(kind, old.metadata.namespace, old.metadata.name)
-        resource = _RESOURCES.get(kind)
-        if resource is not None:
-            action = ActionType.DELETE if new is None else ActionType.ADD if old is None else ActionType.UPDATE
-            event = ClusterEvent(resource, action)
-            if self._queue.hints.hints(event):
-                self._queue.move_all(event, old, new)
-                self._handled(event, start)
+        action = ActionType.DELETE if new is None else ActionType.ADD if old is None else ActionType.UPDATE
+        event = ClusterEvent(EventResource.of(kind), action)
+        if self._queue.hints.hints(event):
+            self._queue.move_all(event, old, new)
+            self._observe_duration(event, start)
 
-    def _handled(self, event: ClusterEvent, start: float) -> None:
+    def _is_readable(self, old: Any, new: Any) -> bool:
+        """Return whether a change can be applied. If not, report it; the last readable version stays in the state."""
+        try:
+            if new is not None:
+                require_complete(new.metadata)
+        except ValueError as exc:
+            self.errors.report(new, exc, "this version is ignored")
+            return False
+        self.errors.clear(new or old)
+        return True
+
+    def _observe_duration(self, event: ClusterEvent, start: float) -> None:
         series = self._handling.get(event.label)
         if series is None:
             series = self._handling[event.label] = self._scheduler.metrics.event_handling_duration.labels(event.label)

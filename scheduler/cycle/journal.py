@@ -1,22 +1,22 @@
-"""Who keeps records of attempts, as the scheduler knows it."""
+"""The interface through which the scheduler records attempts."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 if TYPE_CHECKING:
-    from scheduler.cycle.algorithm import Decision
+    from scheduler.cycle.decision import Decision
     from scheduler.cycle.outcome import Failure
     from scheduler.framework.cycle import Cycle
-    from scheduler.framework.profile import Profile
+    from scheduler.framework.runtime.profile import Profile
     from scheduler.queue.entry import QueuedPod
 
 
 class Attempted(NamedTuple):
     """An attempt whose scheduling cycle has just ended.
 
-    `decision` is as far as it came, None where it did not begin; `node` the one that was picked, "" without one;
-    `seconds` from the pop to now. Of a binding cycle, `cycle.trace` will tell.
+    `decision` may be partial, and is None if the algorithm did not start. `node` is the chosen node, or "". `seconds`
+    is the time since the pod was popped. The binding cycle adds its steps to `cycle.trace` later.
     """
 
     profile: Profile
@@ -29,8 +29,7 @@ class Attempted(NamedTuple):
 
 
 class Journal(Protocol):
-    """Keeps records."""
+    """Stores records of attempts."""
 
     def attempted(self, attempt: Attempted) -> None:
-        """Called after each scheduling cycle, before anything else looks at the state or changes it but by what the
-        attempt itself reserved."""
+        """Record an attempt right after its scheduling cycle, when only its own reservation has changed the state."""

@@ -1,4 +1,4 @@
-"""How an attempt failed, in the terms of conditions and metrics."""
+"""Describes a failed attempt for pod conditions, metrics and the queue."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import msgspec
 from scheduler.framework.status import Code, Status
 
 V2: Final = logging.INFO - 2
-"""The level of what becomes of each pod, as kube-scheduler logs it at -v 2."""
+"""The log level of per-pod results, which kube-scheduler logs at -v 2."""
 
 UNSCHEDULABLE: Final = "Unschedulable"
 SCHEDULER_ERROR: Final = "SchedulerError"
@@ -19,9 +19,9 @@ SCHEDULER_ERROR: Final = "SchedulerError"
 class Failure(msgspec.Struct, frozen=True):
     """An attempt that did not end with a bound pod.
 
-    - `reason` is that of the PodScheduled condition, `message` its text.
-    - `unschedulable_plugins`, `pending_plugins`: who must be heard before the next attempt; none after an error.
-    - `nominated_node`: a node in prospect, "" to clear it, None to leave it as the pod has it.
+    - `reason`, `message`: the fields of the PodScheduled condition.
+    - `unschedulable_plugins`, `pending_plugins`: the plugins whose hints requeue the pod; empty after an error.
+    - `nominated_node`: the node to nominate, "" to clear the nomination, or None to leave it unchanged.
     """
 
     reason: str
@@ -32,19 +32,19 @@ class Failure(msgspec.Struct, frozen=True):
 
     @property
     def rejected(self) -> bool:
-        """Whether the pod was turned down, as opposed to an error."""
+        """Whether the pod was rejected, as opposed to the attempt ending in an error."""
         return self.reason == UNSCHEDULABLE
 
 
 def error(message: str) -> Failure:
-    """The attempt itself failed."""
+    """Return the failure for a scheduler error."""
     return Failure(SCHEDULER_ERROR, message)
 
 
 def rejection(status: Status) -> Failure:
-    """A refusal after a node was found, at Reserve, Permit or while waiting.
+    """Return the failure for a rejection at Reserve, at Permit or while waiting on Permit.
 
-    It is worded as if that one node had been the only one, as kube-scheduler does.
+    As in kube-scheduler, the message treats the chosen node as the only node.
     """
     listed = ", ".join(sorted(f"1 {reason}" for reason in status.reasons))
     message = f"0/1 nodes are available: {listed}." if listed else "0/1 nodes are available:"
@@ -53,12 +53,12 @@ def rejection(status: Status) -> Failure:
 
 
 def of_status(status: Status) -> Failure:
-    """A refusal or an error at Reserve, Permit or while waiting."""
+    """Return the failure for a rejection or error at Reserve, at Permit or while waiting on Permit."""
     return rejection(status) if status.rejected else error(status.message)
 
 
 def of_binding(status: Status) -> Failure:
-    """A refusal or an error at PreBind or Bind: nothing that happens then makes a pod wait for events.
+    """Return the failure for a rejection or error at PreBind or Bind. The pod is retried without waiting for events.
 
     Source: bindingCycle and handleSchedulingFailure in pkg/scheduler/schedule_one.go.
     """

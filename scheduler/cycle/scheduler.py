@@ -1,4 +1,4 @@
-"""Takes pods from the queue, decides, and sees the decisions through (pkg/scheduler/schedule_one.go)."""
+"""The scheduling loop: pops pods, chooses their nodes and starts binding (pkg/scheduler/schedule_one.go)."""
 
 from __future__ import annotations
 
@@ -10,21 +10,22 @@ from collections.abc import Callable, Coroutine, Mapping, Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any, Final
 
+from scheduler.client.supervise import stop_task
+from scheduler.concurrency.state_lock import StateLock
+from scheduler.concurrency.suspension import yield_after
 from scheduler.cycle import outcome
 from scheduler.cycle.algorithm import Algorithm, Decision, FitError, NoNodesError
 from scheduler.cycle.batching import UnbatchedPods
 from scheduler.cycle.binding import Attempt, BindingCycle
-from scheduler.cycle.failure import FailureHandler
+from scheduler.cycle.failure import FailureHandler, after_fit_error
 from scheduler.cycle.journal import Attempted, Journal
 from scheduler.cycle.outcome import Failure
 from scheduler.cycle.tracker import UnscheduledPods
 from scheduler.framework.cycle import Cycle
-from scheduler.framework.post_filter import run_post_filters
-from scheduler.framework.recorder import SAMPLED, PluginRecorder
-from scheduler.framework.reservation import run_permit, run_reserve
-from scheduler.framework.status import Code, PluginError
+from scheduler.framework.plugin_metrics import SAMPLED, PluginRecorder
+from scheduler.framework.status import PluginError
 from scheduler.framework.trace import Trace
-from scheduler.framework.waiting import WaitingPod, WaitingPods
+from scheduler.framework.waiting import WaitingPods
 
 if TYPE_CHECKING:
     from scheduler.cache.pods import PodInfo
@@ -32,8 +33,9 @@ if TYPE_CHECKING:
     from scheduler.client.events import EventRecorder
     from scheduler.client.extender.interface import Extender
     from scheduler.client.interface import Writer
+    from scheduler.cycle.group_scheduler import GroupScheduler
     from scheduler.framework.handle import Handle
-    from scheduler.framework.profile import Profile
+    from scheduler.framework.runtime.profile import Profile
     from scheduler.metrics.scheduler_metrics import SchedulerMetrics
     from scheduler.queue.entry import QueuedPod
     from scheduler.queue.queue import SchedulingQueue
@@ -41,21 +43,23 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 TIME_SLICE: Final = 0.005
-"""Seconds of deciding before other work of the event loop gets its turn."""
+"""Seconds of scheduling before yielding to the event loop."""
+
+_PAUSE_POLL: Final = 0.1
 
 DecisionHook = Callable[["QueuedPod", "Decision | None", "Failure | None", str], None]
-"""(the pod, the decision if it came to one, how it failed, the node picked or ""), after each attempt."""
+"""Called after each attempt with (pod, decision or None, failure or None, chosen node or "")."""
 
 ShadowHook = Callable[["Cycle", "Decision", "Failure | None", str], None]
-"""(the attempt, the decision, that no node fits if so, the node picked or ""), at the state that was decided on."""
+"""Called before the state changes with (cycle, decision, failure if no node fits, chosen node or "")."""
 
 
 class Scheduler:
-    """One scheduler: its state, its profiles, its queue.
+    """Schedules the pods of one queue with a set of profiles.
 
-    `random_source` breaks ties. `decided` is told of each attempt, `checked` of each decision, also that the pod fits
-    nowhere, before it takes effect (the self-check hooks in there); what it raises fails the attempt. With `batching`,
-    metrics show what became of it. `journal` keeps records of attempts. `nominating` is for the `BindingCycle`.
+    `random_source` breaks ties. `decided` is called after each attempt. `checked`, the hook of the self-check, is
+    called before each decision takes effect, even if no node fits; an exception from it fails the attempt. `batching`
+    enables the opportunistic batching metrics. `journal` records attempts. `nominating` is passed to `BindingCycle`.
     """
 
     def __init__(
@@ -81,20 +85,32 @@ class Scheduler:
         self.profiles = profiles
         self.queue = queue
         self.metrics = metrics
-        self.algorithm = Algorithm(state, percentage_of_nodes_to_score=percentage_of_nodes_to_score)
+        self.lock = StateLock()
+        """Defers changes to the state while an attempt is suspended."""
+        self.algorithm = Algorithm(
+            state,
+            percentage_of_nodes_to_score=percentage_of_nodes_to_score,
+            strict=checked is not None,
+            on_fast_path_error=metrics.fast_path_errors.labels().inc,
+            on_fallback=lambda reason: metrics.fast_path_fallbacks.labels(str(reason)).inc(),
+        )
         self.unscheduled = UnscheduledPods()
         self.waiting = waiting if waiting is not None else WaitingPods()
         self.failures = FailureHandler(state, queue, self.unscheduled, writer, recorders, metrics)
-        self._binding = BindingCycle(
+        self.binding_cycle = BindingCycle(
             state,
             queue,
             self.waiting,
             self.failures,
             writer,
             metrics,
-            spawn=lambda work: self._begin(work, self._tasks),
+            spawn=self.spawn_binding,
             nominating=nominating,
+            lock=self.lock,
+            bind_clears_nomination=lambda: self.bind_clears_nomination(),
         )
+        self.bind_clears_nomination: Callable[[], bool] = lambda: True
+        """Whether the API server clears nominatedNodeName on bind. If not, pods that wait to bind are not nominated."""
         self._random = random_source or random.Random()
         self.recorders = recorders
         self._details = details
@@ -107,48 +123,73 @@ class Scheduler:
         self._unbatched = {name: UnbatchedPods(metrics, name) for name in profiles} if batching else {}
         self._algorithm_duration = metrics.scheduling_algorithm_duration.labels()
         self._tasks: set[asyncio.Task[None]] = set()
-        self._beside: set[asyncio.Task[None]] = set()
+        self._background_tasks: set[asyncio.Task[None]] = set()
         self._stopping = False
+        self._running: asyncio.Task[None] | None = None
+        self.paused: Callable[[], bool] = lambda: False
+        """While this returns True, `run` starts no attempt."""
+        self.blocked: dict[str, str] = {}
+        """By profile name, why its attempts fail: a kind that one of its plugins requires is not synced."""
         self.handle: Handle | None = None
-        """What the plugins were made with, for whoever makes more of them."""
+        """The handle that the plugins were built with, for building further profiles."""
         self.on_tried: Callable[[int], None] | None = None
-        """Told how many pods were tried without a pause."""
+        """Called after each time slice with its number of attempts."""
         self.shadows: dict[str, ShadowHook] = {}
-        """By profile: who is told of its decisions before they take effect, to decide on the same state."""
+        """By profile name, a hook that receives each decision before it takes effect, to decide on the same state."""
+        self.groups: GroupScheduler | None = None
+        """Schedules groups of pods between time slices."""
 
     # the loop
 
     async def run(self) -> None:
         """Schedule until `stop` is called."""
+        self._running = running = asyncio.create_task(self._run_slices(), name="scheduling attempts")
+        try:
+            await asyncio.wait([running])
+        finally:
+            await stop_task(running)
+        if not running.cancelled():
+            running.result()
+
+    async def _run_slices(self) -> None:
         while not self._stopping:
+            if self.groups is not None:
+                await self.groups.take_turn()
             if not self.queue.ready:
                 await self.queue.wait()
-                continue
-            deadline = time.perf_counter() + TIME_SLICE
-            tried = 0
-            while self.schedule_next():
-                tried += 1
-                if time.perf_counter() >= deadline:
-                    break
-            if self.on_tried is not None:
-                self.on_tried(tried)
-            await asyncio.sleep(0)
+            elif self.paused():
+                await asyncio.sleep(_PAUSE_POLL)
+            elif delayed := await self.lock.run_exclusive(self._run_slice):
+                await yield_after(delayed)
+
+    def _run_slice(self) -> float:
+        """Run attempts for one time slice. Return its length in seconds if tasks waited for the lock, else 0."""
+        start = time.perf_counter()
+        tried = 0
+        while self.schedule_next():
+            tried += 1
+            if time.perf_counter() - start >= TIME_SLICE:
+                break
+        if self.on_tried is not None:
+            self.on_tried(tried)
+        return time.perf_counter() - start if self.lock.waiters else 0.0
 
     def stop(self) -> None:
-        """Take no more pods; binding cycles that have begun go on."""
+        """Take no more pods and abandon a suspended attempt. Binding cycles that have begun continue."""
         self._stopping = True
-        self.queue.wake()
+        if self._running is not None:
+            self._running.cancel()
 
     async def settle(self, within: float | None = None) -> int:
-        """Wait for binding cycles and evictions that have begun; how many are left after `within` seconds."""
+        """Wait up to `within` seconds for binding cycles and evictions in flight. Return how many remain."""
         clock = asyncio.get_running_loop().time
         deadline = None if within is None else clock() + within
-        if self._binding.awaited:
+        if self.binding_cycle.awaited:
             with suppress(TimeoutError):
-                await asyncio.wait_for(self._binding.answered(), within)
-        if begun := self._tasks | self._beside:
+                await asyncio.wait_for(self.binding_cycle.wait_for_responses(), within)
+        if begun := self._tasks | self._background_tasks:
             await asyncio.wait(begun, timeout=None if deadline is None else max(deadline - clock(), 0.0))
-        return self.binding + len(self._beside)
+        return self.binding + len(self._background_tasks)
 
     @property
     def extenders(self) -> Sequence[Extender]:
@@ -157,21 +198,21 @@ class Scheduler:
 
     @property
     def binding(self) -> int:
-        """How many binding cycles are under way."""
-        return len(self._tasks) + self._binding.awaited
+        """The number of binding cycles in flight."""
+        return len(self._tasks) + self.binding_cycle.awaited
 
     async def evicted(self) -> None:
-        """Wait for the evictions that have begun."""
-        if self._beside:
-            await asyncio.wait(set(self._beside))
+        """Wait for the evictions in flight."""
+        if self._background_tasks:
+            await asyncio.wait(set(self._background_tasks))
 
     @property
     def evicting(self) -> int:
-        """How many pods are having others evicted."""
-        return len(self._beside)
+        """The number of preemptors whose victims are being evicted."""
+        return len(self._background_tasks)
 
     def schedule_next(self) -> bool:
-        """One scheduling cycle; False if no pod was ready."""
+        """Run one scheduling cycle. Return False if no pod was ready."""
         entry = self.queue.pop()
         if entry is None:
             return False
@@ -179,55 +220,69 @@ class Scheduler:
         return True
 
     def change_profile(self, profile: Profile) -> None:
-        """Put a profile in the place of the one of its name, between two cycles. Raises ValueError if that can't be.
+        """Replace the profile of the same name between two cycles.
 
-        A cycle is synchronous, so no pod sees a part of either. What the old profile has begun it also ends:
+        Raises ValueError if there is no such profile or the QueueSort plugin differs. A suspended attempt ends first,
+        so no pod sees a mix of both profiles.
 
-        - *Queue sort* is shared by all profiles, and pods lie in heaps by its keys: the plugin must be the very same.
-        - *Pods in flight* (reserved, waiting at Permit, in PreBind or Bind) keep the profile that chose their node: its
-          plugins bind them, or take back what they reserved. Whoever comes back is tried again by the new one after
-          its backoff, whatever turned it down, since the event of the change is kept for pods in flight.
-        - *Waiting pods*: a Permit plugin that the profile no longer has lets its pods go, as nobody would do so later.
-          One that stays, or is made anew, finds them in the handle's `waiting`, as before.
-        - *Plugins* with the same arguments are the same instances (`build_profiles`); one made anew may take over what
-          its former self is in the middle of (`Plugin.take_over`).
-        - *Pending pods* are tried again after their backoff (event ProfileUpdate), and asked about by the gates there
-          are now; the hints are those of the new plugins. Pods of other profiles stay where they are.
-        - *Caches*: verdicts and scores by shape belong to the profile, so they begin empty. What plugins compile from
-          a shape is kept under their arguments.
-        - *Extenders* and event recorders are those of the process; series of metrics go on under the same names.
+        - *QueueSort* must be the same instance, because all profiles share the heaps that its keys order.
+        - *In-flight pods* (reserved, or in Permit, PreBind or Bind) are bound or unreserved by the old profile. One
+          that fails is retried by the new profile after its backoff, whichever plugin rejected it, because the queue
+          replays the profile change for it.
+        - *Waiting pods* are allowed on behalf of a removed Permit plugin, which could never allow them. A plugin that
+          stays or is recreated still finds them in the handle's `waiting`.
+        - *Plugins* with unchanged arguments keep their instance (`build_profiles`). A new instance can inherit work in
+          progress (`Plugin.take_over`).
+        - *Pending pods* are retried after their backoff (event ProfileUpdate), with the new PreEnqueue plugins and
+          queueing hints. Pods of other profiles do not move.
+        - *Cached filter results and scores* belong to the profile, so they start empty. Data that plugins compile from
+          a shape stays cached, keyed by their arguments.
+        - *Extenders* and event recorders belong to the process. Metric series continue under the same names.
         """
         name = profile.name
-        former = self.profiles.get(name)
-        if former is None:
+        previous = self.profiles.get(name)
+        if previous is None:
             raise ValueError(f'there is no profile "{name}", and none can be added while the scheduler runs')
-        if profile.queue_sort != former.queue_sort:
+        if profile.queue_sort != previous.queue_sort:
             raise ValueError(f'profile "{name}" would sort the queue otherwise, which all profiles share')
+        self.lock.call(self._replace_profile, profile)
+
+    def _replace_profile(self, profile: Profile) -> None:
+        name = profile.name
+        previous = self.profiles[name]
         for known, plugin in profile.plugins.items():
-            old = former.plugins.get(known)
+            old = previous.plugins.get(known)
             if old is not None and old is not plugin:
-                plugin.take_over(old)
+                try:
+                    plugin.take_over(old)
+                except Exception:
+                    log.exception("Plugin %s failed to take over from its previous instance", known)
+                    self.metrics.plugin_errors.labels(known, "TakeOver").inc()
         self.profiles[name] = profile
         self._plugin_recorders[name].expect(profile)
-        gone = {plugin.name for plugin in former.permit} - {plugin.name for plugin in profile.permit}
+        removed = {plugin.name for plugin in previous.permit} - {plugin.name for plugin in profile.permit}
         for waiting in self.waiting:
             if waiting.pod.scheduler_name == name:
-                for plugin_name in gone.intersection(waiting.pending_plugins):
+                for plugin_name in removed.intersection(waiting.pending_plugins):
                     waiting.allow(plugin_name)
         self.queue.change_profile(profile)
 
-    # what plugins ask for
+    # services for plugins
 
     def spawn(self, work: Coroutine[Any, Any, None]) -> None:
-        """Begin work beside scheduling, such as evictions."""
-        self._begin(work, self._beside)
+        """Start a background task, such as an eviction."""
+        self._start_task(work, self._background_tasks)
 
-    def turn_down(self, uid: str, plugin: str) -> bool:
-        """Make room in memory: turn down a pod that waits at Permit or is in PreBind. False if it is past that."""
+    def spawn_binding(self, work: Coroutine[Any, Any, None]) -> None:
+        """Start a task that counts as a binding cycle in flight."""
+        self._start_task(work, self._tasks)
+
+    def preempt_in_memory(self, uid: str, plugin: str) -> bool:
+        """Preempt a pod in memory by rejecting it in Permit or PreBind. Return False if it is past those points."""
         waiting = self.waiting.get(uid)
         if waiting is not None:
             return waiting.preempt(plugin, "preempted")
-        return self._binding.cancel_pre_bind(uid, f"preempted by {plugin}")
+        return self.binding_cycle.cancel_pre_bind(uid, f"preempted by {plugin}")
 
     # one cycle
 
@@ -258,44 +313,57 @@ class Scheduler:
             assert decision is not None
             node = self.state.nodes.name(self._pick(decision))
         if self.shadows:
-            cpu += self._cast_shadow(cycle, decision, failure, node)
-        if failure is None:
-            failure = self._commit(profile, cycle, entry, node, start)
+            cpu += self._run_shadow(cycle, decision, failure, node)
+        result = failure or self.binding_cycle.reserve(profile, cycle, entry, node, start)
+        failure = result if isinstance(result, Failure) else None
         recorder.cycle_cpu.observe(time.thread_time() - cpu)
         if self._journal is not None:
             seconds = time.perf_counter() - start
-            self._journal.attempted(Attempted(profile, cycle, entry, decision, failure, node, seconds))
+            try:
+                self._journal.attempted(Attempted(profile, cycle, entry, decision, failure, node, seconds))
+            except Exception:
+                log.exception("Recording the attempt of pod %s failed", pod.key)
+                self.metrics.object_errors.labels("Pod").inc()
         if self._decided is not None:
             self._decided(entry, decision if decision is not None and decision.begun else None, failure, node)
         if failure is not None:
             self.failures.handle(profile, entry, failure, start)
-        cycle.rejections = None  # they know the cycle: both, with rows by the thousand, would wait for the collector
+        self._finish(result)
+        cycle.rejections = None  # break a reference cycle, which would keep large arrays until garbage collection
+
+    def _finish(self, result: Attempt | Failure) -> None:
+        """Apply the changes that were deferred during the attempt, then start binding if it chose a node."""
+        changed = self.lock.held and self.lock.release()
+        if isinstance(result, Attempt) and (not changed or self.binding_cycle.confirm(result)):
+            self.binding_cycle.begin(result)
 
     def _decide(self, profile: Profile, cycle: Cycle) -> tuple[Decision | None, Failure | None]:
-        """The decision, as far as there is one, and how it failed."""
+        """Run the algorithm, and PostFilter if no node fits. Return the possibly partial decision and any failure."""
+        if profile.name in self.blocked:
+            return None, outcome.error(self.blocked[profile.name])
         begun: list[Decision] = []
-        misfit: FitError | None = None
+        fit_error: FitError | None = None
         failure: Failure | None = None
         try:
             try:
                 self.algorithm.decide(profile, cycle.pod, cycle=cycle, details=self._details, observe=begun.append)
-            except FitError as problem:
-                misfit = problem.with_traceback(None)  # else this frame and all in it wait for the garbage collector
+            except FitError as exc:
+                fit_error = exc.with_traceback(None)  # break the reference cycle through this frame
             if self._checked is not None:
                 self._checked(profile, cycle.pod, begun[0])
-            if misfit is not None:
-                failure = self._after_misfit(profile, cycle, misfit)
-        except NoNodesError as problem:
-            failure = Failure(outcome.UNSCHEDULABLE, str(problem))
-        except PluginError as problem:
-            failure = outcome.error(str(problem))
-        except Exception as problem:
+            if fit_error is not None:
+                failure = after_fit_error(profile, cycle, fit_error)
+        except NoNodesError as exc:
+            failure = Failure(outcome.UNSCHEDULABLE, str(exc))
+        except PluginError as exc:
+            failure = outcome.error(str(exc))
+        except Exception as exc:
             log.exception("Cycle of pod %s failed", cycle.pod.key)
-            failure = outcome.error(f"{type(problem).__name__}: {problem}")
+            failure = outcome.error(f"{type(exc).__name__}: {exc}")
         return (begun[0] if begun else None), failure
 
-    def _cast_shadow(self, cycle: Cycle, decision: Decision | None, failure: Failure | None, node: str) -> float:
-        """Let the profile's shadow see the decision, if it came to one; the CPU time that it took, in seconds."""
+    def _run_shadow(self, cycle: Cycle, decision: Decision | None, failure: Failure | None, node: str) -> float:
+        """Pass a completed decision to the profile's shadow, if it has one. Return the CPU seconds spent."""
         shadow = self.shadows.get(cycle.profile_name)
         if shadow is None or decision is None or not decision.begun or (failure is not None and not failure.rejected):
             return 0.0
@@ -304,7 +372,7 @@ class Scheduler:
         return time.thread_time() - start
 
     def _skip(self, profile: Profile, pod: PodInfo) -> bool:
-        """Pods that are being deleted, or have a node already, are not worth an attempt (skipPodSchedule)."""
+        """Return whether to skip a pod because it is being deleted or is already assumed (skipPodSchedule)."""
         if pod.terminating:
             self.failures.warn(profile, pod, f"skip schedule deleting pod: {pod.key}")
             return True
@@ -314,44 +382,13 @@ class Scheduler:
         leaders = decision.leaders
         return int(leaders[0] if len(leaders) == 1 else leaders[self._random.randrange(len(leaders))])
 
-    def _after_misfit(self, profile: Profile, cycle: Cycle, misfit: FitError) -> Failure:
-        """No node fits: let the PostFilter plugins try to make room (RunPostFilterPlugins)."""
-        rejections = misfit.rejections
-        plugins, pending = frozenset(rejections.rejecting_plugins()), frozenset(rejections.pending_plugins())
-        if not profile.post_filter:
-            return Failure(outcome.UNSCHEDULABLE, rejections.message(), plugins, pending)
-        made_room = run_post_filters(profile.post_filter, cycle)
-        if made_room.code is Code.ERROR:
-            log.error("PostFilter plugins failed for pod %s: %s", cycle.pod.key, made_room.message)
-        message = rejections.message(made_room.message)
-        return Failure(outcome.UNSCHEDULABLE, message, plugins, pending, made_room.nominated_node)
-
-    def _commit(self, profile: Profile, cycle: Cycle, entry: QueuedPod, node: str, start: float) -> Failure | None:
-        """Assume, reserve and permit; then bind beside scheduling."""
-        try:
-            placed = self.state.assume(entry.pod, node)
-        except ValueError as problem:
-            return outcome.error(str(problem))
-        self.state.nominations.remove(placed.uid)
-        waits: dict[str, float] = {}
-        refusal = run_reserve(profile.reserve, cycle, node)
-        if refusal is None:
-            refusal, waits = run_permit(profile.permit, cycle, node)
-        if refusal is not None:
-            self._binding.unreserve(profile, cycle, placed.uid, node)
-            return outcome.of_status(refusal)
-        if waits:
-            self.waiting.add(WaitingPod(placed, waits))
-        self._binding.begin(Attempt(profile, cycle, entry, placed, node, start))
-        return None
-
-    def _begin(self, work: Coroutine[Any, Any, None], among: set[asyncio.Task[None]]) -> None:
+    def _start_task(self, work: Coroutine[Any, Any, None], tasks: set[asyncio.Task[None]]) -> None:
         task = asyncio.get_running_loop().create_task(work)
-        among.add(task)
+        tasks.add(task)
 
         def finished(task: asyncio.Task[None]) -> None:
-            among.discard(task)
-            if not task.cancelled() and (problem := task.exception()) is not None:
-                log.error("Work beside scheduling failed", exc_info=problem)
+            tasks.discard(task)
+            if not task.cancelled() and (exc := task.exception()) is not None:
+                log.error("A background task failed", exc_info=exc)
 
         task.add_done_callback(finished)

@@ -1,4 +1,4 @@
-"""The pods that wait to be scheduled, as the API server last told of them."""
+"""Tracks the latest version of each unscheduled pod that the API server reported."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ if TYPE_CHECKING:
 
 
 class UnscheduledPods:
-    """Pods without a node that one of the profiles is responsible for; found by uid, and by name."""
+    """The unassigned pods of this scheduler's profiles, indexed by UID and by name."""
 
     __slots__ = ("_by_uid", "_uids")
 
@@ -26,24 +26,24 @@ class UnscheduledPods:
         return iter(self._by_uid.values())
 
     def get(self, uid: str) -> PodInfo | None:
-        """The newest record of a pod, or None if it is gone, bound, or not ours."""
+        """Return a pod's latest record, or None if it is deleted, bound, or belongs to another scheduler."""
         return self._by_uid.get(uid)
 
     def find(self, namespace: str, name: str) -> PodInfo | None:
-        """The newest record of the pod of that name, or None."""
+        """Return the latest record of the pod with this name, or None."""
         return self._by_uid.get(self._uids.get((namespace, name), ""))
 
     def has_name(self, namespace: str, name: str) -> bool:
-        """Whether any of the pods has this name, be it another one than before."""
+        """Return whether a pod has this name, whatever its UID."""
         return (namespace, name) in self._uids
 
     def set(self, pod: PodInfo) -> None:
-        """A pod came or changed."""
+        """Add or update a pod."""
         self._by_uid[pod.uid] = pod
         self._uids[pod.namespace, pod.name] = pod.uid
 
     def remove(self, uid: str) -> PodInfo | None:
-        """A pod is gone, or bound; its last record."""
+        """Remove a deleted or bound pod. Return its last record, or None."""
         pod = self._by_uid.pop(uid, None)
         if pod is not None and self._uids.get((pod.namespace, pod.name)) == uid:
             del self._uids[pod.namespace, pod.name]

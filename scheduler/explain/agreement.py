@@ -1,7 +1,7 @@
-"""Whether a decision agrees with one that was taken elsewhere on the same pod, by another scheduler or profile.
+"""Checks whether a decision agrees with that of another scheduler or profile on the same pod.
 
-kube-scheduler draws among the nodes of the highest score, so two deciders agree if the node that one of them chose is
-among those that tie for the other.
+kube-scheduler breaks ties at random, so two decisions agree if the node chosen by one is among the other's top-scoring
+nodes.
 """
 
 from __future__ import annotations
@@ -12,14 +12,14 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 import numpy as np
 
-from scheduler.framework.scoring import detailed_scores
+from scheduler.framework.runtime.scoring import detailed_scores
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from scheduler.cycle.algorithm import Decision
     from scheduler.explain.record import DecisionRecord
-    from scheduler.framework.profile import Profile
+    from scheduler.framework.runtime.profile import Profile
 
 SAMPLING: Final = "percentageOfNodesToScore"
 """Stands among plugins for sampling, where that left the chosen node out."""
@@ -47,14 +47,14 @@ class Verdict(enum.StrEnum):
 
 
 class Agreement(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, rename="camel"):
-    """One pod, decided on twice.
+    """A comparison of two decisions on one pod.
 
-    - `chosen`: the other decider's node, "" for none.
-    - `best`: some of the nodes that tie here, by name; `ties`: how many there are.
-    - `lead`: points that the best have over the chosen node; `points`: the plugins that they come from, those that
-      speak for the chosen node with negative numbers. They add up to `lead`.
-    - `behind`: the plugins behind the difference, the one that matters most first; empty where there is none.
-    - `reasons`: what they say, where they turned nodes down.
+    - `chosen`: the other scheduler's node, or "".
+    - `best`: names of some of the top-scoring nodes here; `ties`: their total number.
+    - `lead`: the best nodes' margin over the chosen node; `points`: each plugin's part of it, negative if the plugin
+      prefers the chosen node. The parts add up to `lead`.
+    - `behind`: the plugins that cause the difference, most significant first; empty if there is none.
+    - `reasons`: their reasons, if they rejected nodes.
     """
 
     verdict: Verdict
@@ -79,23 +79,23 @@ class Agreement(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, r
             listed = ", ".join(f"{plugin} {points:+d}" for plugin, points in self.points.items())
             return f"{best} instead of {self.chosen}, by {self.lead} point{'' if self.lead == 1 else 's'}: {listed}"
         if self.verdict is Verdict.REFUSED:
-            return f"{best} instead of {self.chosen}, which {behind} turns down: {', '.join(self.reasons)}"
+            return f"{best} instead of {self.chosen}, which {behind} rejects: {', '.join(self.reasons)}"
         if self.verdict is Verdict.NOT_LOOKED_AT:
-            return f"{best} instead of {self.chosen}, which was not looked at ({behind})"
+            return f"{best} instead of {self.chosen}, which was not evaluated ({behind})"
         if self.verdict is Verdict.UNPLACED:
             return f"no node instead of {self.chosen}: {', '.join(self.reasons)}"
         if self.verdict is Verdict.PLACED:
-            return f"{best} instead of no node, where {behind} turned nodes down"
+            return f"{best} instead of no node, where {behind} rejected nodes"
         return f"{self.chosen or 'no node'} as well"
 
 
 def agreement(
     decision: Decision, profile: Profile, chosen: str, *, refused_by: tuple[str, ...] = (), scores: bool = True
 ) -> Agreement:
-    """How a decision that `profile` has just taken stands to a node that was chosen elsewhere ("" for none).
+    """Compare a decision that `profile` has just made with the node chosen elsewhere ("" for none).
 
-    `refused_by` are the plugins that turned nodes down for the other decider, where it chose none. Without `scores`
-    plugins are not asked for their parts of a difference. The state must be the one that was decided on.
+    `refused_by` lists the plugins that rejected nodes in the other decision, if it chose none. Without `scores`, the
+    difference is not split by plugin. The state must not have changed since the decision.
     """
     nodes = decision.cycle.state.nodes
     row = nodes.rows.get(chosen)

@@ -1,4 +1,4 @@
-"""Nodes, the pods on them, and the scheduler at a glance."""
+"""Builds the views of nodes, their pods and the scheduler overview."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
     from scheduler.cache.state import ClusterState
     from scheduler.cycle.scheduler import Scheduler
-    from scheduler.explain.records import Records
+    from scheduler.explain.recording.interface import Records
 
 _RESULTS: Final = {"scheduled": SCHEDULED, "unschedulable": UNSCHEDULABLE, "error": ERROR}
 
@@ -51,7 +51,7 @@ def node_pods(state: ClusterState, name: str) -> NodePods | None:
 
 
 def overview(scheduler: Scheduler, records: Records | None, *, leader: bool, started: float, now: float) -> Overview:
-    """The scheduler at a glance; `records` is None where none are kept. Times are seconds since the epoch."""
+    """Return the scheduler overview. `records` is None if recording is disabled; times are seconds since the epoch."""
     counts = dict.fromkeys(_RESULTS.values(), 0)
     for (result, _), value in scheduler.metrics.attempt_counts().items():
         counts[_RESULTS[result]] += value

@@ -1,4 +1,4 @@
-"""Why the winner won: what it has over the runner-up, or any other node, plugin by plugin."""
+"""Compares the chosen node with the runner-up or any other node, plugin by plugin."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ class Comparison(msgspec.Struct, frozen=True):
 
     def __str__(self) -> str:
         if not self.lead:
-            text = f"{self.winner} and {self.runner_up} tie, so one of the best was drawn"
+            text = f"{self.winner} and {self.runner_up} tie, so one of the best was chosen at random"
         else:
             text = f"{self.winner} leads {self.runner_up} by {self.lead} point{'' if self.lead == 1 else 's'}"
         listed = ", ".join(f"{plugin} {points:+d}" for plugin, points in self.parts)
@@ -73,7 +73,7 @@ def contrast(decision: Decision, other: str = "", *, node: str = "", tell: Tell 
     if rejected is None:
         return None
     reasons = rejected.words or ", ".join(rejected.reasons) or "without a reason"
-    how = "was not looked at, as" if rejected.left_out else "was turned down by"
+    how = "was not evaluated, as" if rejected.left_out else "was rejected by"
     by = f"{rejected.plugin} left it out" if rejected.left_out else rejected.plugin
     text = f"{other} {how} {by}: {reasons}"
     return NodeComparison(node=node, other=other, sentence=text, rejected=rejected)
@@ -102,7 +102,7 @@ def _outcome(decision: Decision, node: str, other: str, lead: int) -> str:
     if not decision.feasible.totals:
         return f"{node} was taken without comparing points with {other}"
     if not lead:
-        return f"{node} and {other} tie" + (", so that chance drew" if len(decision.ties) > 1 else "")
+        return f"{node} and {other} tie" + (", so the choice was random" if len(decision.ties) > 1 else "")
     verb = "won by" if lead > 0 else "is behind by"
     points = f"{abs(lead)} point{'' if abs(lead) == 1 else 's'}"
     return f"{node} {verb} {points} {'over' if lead > 0 else 'against'} {other}"

@@ -1,4 +1,4 @@
-"""From a decision, taken just now or restored from a record, to what is shown of it."""
+"""Converts a fresh or recorded decision to its API view."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ if TYPE_CHECKING:
     from scheduler.cycle import algorithm
     from scheduler.cycle.outcome import Failure
     from scheduler.framework.diagnosis import Rejections
-    from scheduler.framework.pre_filter import PreFilterOutcome
-    from scheduler.framework.scoring import PluginScores
+    from scheduler.framework.runtime.pre_filter import PreFilterOutcome
+    from scheduler.framework.runtime.scoring import PluginScores
     from scheduler.framework.status import Status
 
 Rows = npt.NDArray[np.intp]
@@ -42,12 +42,12 @@ class LeftOut(msgspec.Struct, frozen=True):
 
 
 class Picture(msgspec.Struct, frozen=True, kw_only=True):
-    """The nodes of one decision in arrays: what both a live decision and a record come to.
+    """The per-node results of a fresh or recorded decision, as arrays.
 
-    - `names`: object[N] over rows. `feasible`: the rows that fit; `totals` (int64) and all of `scores` are in their
-      order, `totals` is None where nothing needed to be scored. `best`: the rows of the highest total.
-    - `groups`: (status, rows) for each distinct way in which nodes were turned down.
-    - `not_evaluated`: how many nodes nobody looked at.
+    - `names`: object[N] over rows. `feasible`: the feasible rows; `totals` (int64) and `scores` follow their order.
+      `totals` is None if scoring was skipped. `best`: the rows with the highest total.
+    - `groups`: (status, rows) for each distinct rejection.
+    - `not_evaluated`: the number of nodes that were not evaluated.
     """
 
     names: Names
@@ -74,10 +74,10 @@ def of_decision(
     *,
     steps: Sequence[Step] = (),
 ) -> Decision:
-    """What is shown of a decision that was just taken with details, at a state that has not changed since.
+    """Return the view of a decision just made with details. The state must not have changed since.
 
-    `decision` is None, or not begun, where the attempt did not come as far as to look at nodes. `summary` says all but
-    the numbers of nodes and what `failure` tells.
+    `decision` is None, or not begun, if the attempt ended before evaluating nodes. `summary` supplies everything except
+    the node counts and the information in `failure`.
     """
     summary = replace(
         summary,
@@ -150,7 +150,7 @@ def left_out_by(rejections: Rejections, outcome: PreFilterOutcome, names: Names)
 
 
 def not_evaluated(rejections: Rejections, left_out: LeftOut | None) -> int:
-    """How many nodes nobody looked at, nor left out."""
+    """Return the number of nodes that were neither evaluated nor excluded."""
     seen = rejections.evaluated & rejections.live
     if left_out is not None:
         seen[left_out.rows] = True
@@ -191,7 +191,7 @@ def _rejected(picture: Picture) -> list[Rejected]:
     if left is not None and len(left.rows):
         names = picture.names[left.rows].tolist()
         if not left.refused:
-            # One that was looked at for the pod's nomination is not told of twice.
+            # The nominated node was evaluated separately; do not list it twice.
             for key, others in found.items():
                 found[key] = [name for name in others if name not in set(names)]
         found.setdefault((left.plugin, left.status, not left.refused), []).extend(names)

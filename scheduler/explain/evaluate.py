@@ -1,4 +1,4 @@
-"""What the scheduler would decide on a pod now, on the live state, with nothing changed by asking."""
+"""Evaluates a pod against the live state without side effects."""
 
 from __future__ import annotations
 
@@ -17,7 +17,8 @@ from scheduler.explain.steps import in_one_go, in_turns
 from scheduler.explain.views import Evaluation, Summary
 from scheduler.explain.whynot import why_not
 from scheduler.framework.cycle import Cycle
-from scheduler.framework.status import PluginError
+from scheduler.framework.status import PluginError, checked_status, error
+from scheduler.queue.plugin_errors import error_message
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -27,18 +28,19 @@ if TYPE_CHECKING:
     from scheduler.cycle.outcome import Failure
     from scheduler.cycle.scheduler import Scheduler
     from scheduler.explain.steps import Steps
-    from scheduler.framework.profile import Profile
+    from scheduler.framework.runtime.profile import Profile
     from scheduler.framework.status import Status
 
-NOT_ASKED = "extenders were not asked"
+NOT_ASKED = "extenders were not called"
+MAX_CONSTRAINTS = 200
+"""The search for suggestions is quadratic in a pod's constraints, and its steps run on the event loop."""
 
 
 class Evaluator:
-    """Takes decisions beside a scheduler, with its profiles and at its state.
+    """Computes decisions with a scheduler's profiles and state, without affecting the scheduler.
 
-    Nothing of the scheduler moves on by that: not where its search for nodes begins, not its random source, no metric,
-    no nomination. Extenders are not asked, and nothing is evicted. What plugins keep by shape is used and kept up to
-    date, as in any cycle. Only to be called between two cycles, as everything on the event loop is.
+    The sampling start index, random source, metrics and nominations do not change. Extenders are not called and nothing
+    is evicted. Per-shape caches are used and updated as in any cycle. Call it only between cycles.
     """
 
     def __init__(self, scheduler: Scheduler, clock: Callable[[], float] = time.time) -> None:
@@ -76,6 +78,9 @@ class Evaluator:
         result = evaluation.decision.summary.result
         if result == SCHEDULED or self._scheduler.state.pods.get(pod.uid) is not None:
             return evaluation
+        if count_constraints(pod) > MAX_CONSTRAINTS:
+            note = f"no suggestions are computed for a pod with more than {MAX_CONSTRAINTS} constraints"
+            return replace(evaluation, decision=replace(evaluation.decision, incomplete=note))
         yield
         reasons = yield from why_not(self._scheduler.state, profile or self.profile_for(pod), pod)
         return replace(evaluation, why_not=reasons)
@@ -84,7 +89,7 @@ class Evaluator:
         """All steps in one go."""
         return in_one_go(self.steps(pod, profile))
 
-    async def explain_in_turns(self, pod: PodInfo, profile: Profile | None = None) -> Evaluation:
+    async def explain_async(self, pod: PodInfo, profile: Profile | None = None) -> Evaluation:
         """All steps, with the event loop going on between them."""
         return await in_turns(self.steps(pod, profile))
 
@@ -104,14 +109,14 @@ class Evaluator:
         failure: Failure | None = None
         try:
             algorithm.decide(profile, pod, cycle=cycle, details=details, observe=begun.append)
-        except NoNodesError as problem:
-            failure = outcome.Failure(outcome.UNSCHEDULABLE, str(problem))
+        except NoNodesError as exc:
+            failure = outcome.Failure(outcome.UNSCHEDULABLE, str(exc))
         except FitError as misfit:
             plugins = frozenset(misfit.rejections.rejecting_plugins())
             pending = frozenset(misfit.rejections.pending_plugins())
             failure = outcome.Failure(outcome.UNSCHEDULABLE, misfit.rejections.message(), plugins, pending, None)
-        except PluginError as problem:
-            failure = outcome.error(str(problem))
+        except PluginError as exc:
+            failure = outcome.error(str(exc))
         return (begun[0] if begun else None), failure
 
     def _view(self, pod: PodInfo, profile: Profile, now: str, *, preempts: bool = True) -> Evaluation:
@@ -141,11 +146,28 @@ class Evaluator:
             made_room = preemption(profile, decision.cycle)
         if profile.extenders:
             view = replace(view, incomplete=NOT_ASKED)
+        if pod.usage.unknown:
+            view = replace(view, incomplete="the pod cannot be read, so this covers only a part of it")
         return Evaluation(time=now, decision=view, preemption=made_room)
+
+
+def count_constraints(pod: PodInfo) -> int:
+    """Return the number of a pod's requests and required scheduling constraints."""
+    spec, terms, usage = pod.shape.pod.spec, pod.shape.terms, pod.usage
+    count = len(usage.requests) + len(usage.ports) + len(spec.node_selector) + len(spec.topology_spread_constraints)
+    count += len(terms.required) + len(terms.required_anti)
+    affinity = spec.affinity.node_affinity if spec.affinity else None
+    required = affinity.required_during_scheduling_ignored_during_execution if affinity else None
+    if required is not None:
+        count += sum(len(term.match_expressions) + len(term.match_fields) for term in required.node_selector_terms)
+    return count
 
 
 def _gates(profile: Profile, pod: PodInfo) -> Iterator[Status]:
     for plugin in profile.pre_enqueue:
-        status = plugin.pre_enqueue(pod)
+        try:
+            status = checked_status(plugin.pre_enqueue(pod))
+        except Exception as exc:
+            status = error(error_message(plugin.name, "PreEnqueue", exc))
         if status is not None:
             yield status

@@ -1,16 +1,17 @@
-"""All that there is to say about one pod, from what was recorded and from a fresh evaluation, told apart."""
+"""Combines a pod's recorded attempt and a fresh evaluation into one explanation, with a section for each."""
 
 from collections.abc import Sequence
 from typing import Final
 
-from scheduler.explain.ages import age
-from scheduler.explain.grid import Part, Styled
-from scheduler.explain.journey import history, standing, steps
-from scheduler.explain.placement import chosen_node, comparisons, placement
-from scheduler.explain.preemption_text import parts as preemption_parts
-from scheduler.explain.refusal import refused
+from scheduler.explain.journey import describe_state, history, steps
+from scheduler.explain.text.ages import age
+from scheduler.explain.text.grid import Part, Styled
+from scheduler.explain.text.groups import group_parts, placement_parts
+from scheduler.explain.text.placement import chosen_node, comparisons, placement
+from scheduler.explain.text.preemption import parts as preemption_parts
+from scheduler.explain.text.unschedulable import refused
+from scheduler.explain.text.whynot import parts as why_not_parts
 from scheduler.explain.views import API_VERSION, Decision, Evaluation, NodeComparison, PodView, View
-from scheduler.explain.whynot.text import parts as why_not_parts
 
 RECORDED: Final = "recorded"
 """By a scheduler, as it decided."""
@@ -67,12 +68,14 @@ def story(explanation: PodExplanation, *, asked: Sequence[str] = ()) -> list[Par
     parts: list[Part] = []
     decision, evaluation = explanation.decision, explanation.evaluation
     placed = decision is not None and decision.summary.result == _FOUND
-    if not placed and explanation.source == RECORDED:
-        parts.append(Styled(standing(pod, now), "bold"))
+    if not placed and (explanation.source == RECORDED or pod.state == _FOUND):
+        parts.append(Styled(describe_state(pod, now), "bold"))
     if decision is not None:
         parts += _recorded(explanation, decision, asked)
+    elif pod.placement is not None:
+        parts += placement_parts(pod.placement, asked)
     elif explanation.source == RECORDED and evaluation is None:
-        parts.append(Styled("no attempt of it is on record"))
+        parts.append(Styled("no attempt is recorded"))
     if evaluation is not None:
         parts += _fresh(explanation, evaluation, asked, after="\n" if parts else "")
     parts += history(pod.history, now)
@@ -87,15 +90,21 @@ def _recorded(explanation: PodExplanation, decision: Decision, asked: Sequence[s
         when = f"Attempt {summary.attempt}" if summary.attempt else "Recorded"
         parts = [Styled(f"\n{when}, {age(summary.time, now)} ago: {summary.result}", "bold"), *refused(decision)]
     if decision.incomplete:
-        parts.append(Styled(f"not all is known any more: {decision.incomplete}", "yellow"))
+        parts.append(Styled(f"incomplete record: {decision.incomplete}", "yellow"))
     return parts
 
 
 def _fresh(explanation: PodExplanation, evaluation: Evaluation, asked: Sequence[str], *, after: str) -> list[Part]:
     recorded, fresh = explanation.decision, evaluation.decision
     here = explanation.source == SIMULATED
-    title = "Evaluated here, from what you may read of the cluster" if here else "Now, by a fresh evaluation"
+    title = "Evaluated locally, from the objects you can read" if here else "Fresh evaluation"
     parts: list[Part] = [Styled(f"{after}{title}", "bold")]
+    if evaluation.group is not None:
+        return [*parts, Styled(f"{fresh.summary.message}\n"), *group_parts(evaluation.group)]
+    if fresh.summary.result == _FOUND and not fresh.feasible.names:  # a placed Volcano pod without a group
+        return [*parts, Styled(fresh.summary.message)]
+    if recorded is None and explanation.pod.state == _FOUND:
+        parts.append(Styled("If it were scheduled again now:"))
     if recorded is not None:
         parts.append(Styled(_changed(recorded, fresh)))
     if fresh.summary.result == _FOUND:
@@ -118,7 +127,7 @@ def _changed(recorded: Decision, fresh: Decision) -> str:
         there, here = recorded.summary.node, chosen_node(fresh)
         return "the same node would be chosen again" if there == here else f"it would go to {here} instead of {there}"
     if now == _FOUND:
-        return "there is a node for it now: it only has to be tried again"
+        return "there is a node for it now: it is waiting for a retry"
     if before == _FOUND:
         return "it would find no node any more"
     return "still no node, for the same reasons" if _reasons(recorded) == _reasons(fresh) else _other_reasons(fresh)

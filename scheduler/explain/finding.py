@@ -1,4 +1,4 @@
-"""Pods and nodes by a part of their names."""
+"""Searches pods and nodes by name."""
 
 from __future__ import annotations
 
@@ -18,16 +18,15 @@ if TYPE_CHECKING:
 K = TypeVar("K", bound="tuple[bool, str] | tuple[bool, str, str, str]")
 
 
-def find(scheduler: Scheduler, text: str, limit: int) -> Found:
-    """Pods and nodes that have `text` in their name, in capitals or not; at most `limit` of each.
+def find(scheduler: Scheduler, text: str, limit: int, others: Iterable[PodInfo] = ()) -> Found:
+    """Return at most `limit` pods and `limit` nodes whose names contain `text`, ignoring case.
 
-    A slash stands between the end of a namespace and the beginning of a pod's name. Names that begin with the text come
-    first, and so what is called just that; else they are sorted, so that an answer changes with the cluster only. It
-    takes one pass over the names and room for the best: an index would have to be kept right with every pod that comes
-    and goes, for somebody who types some letters a day.
+    A slash separates the end of a namespace from the start of a pod name. Exact and prefix matches come first, then
+    names in sorted order, so results are stable. This is one linear scan that retains only the best matches: searches
+    are too rare to justify updating an index on every pod event. `others` are pending pods outside the queue.
     """
     wanted, state = text.lower(), scheduler.state
-    waiting = (pod for pod in scheduler.unscheduled if state.pods.get(pod.uid) is None)
+    waiting = (pod for pod in chain(scheduler.unscheduled, others) if state.pods.get(pod.uid) is None)
     pods, pod_count = _best(limit, _pods(chain(state.pods, waiting), wanted))
     nodes, node_count = _best(limit, _nodes(state.nodes.rows, wanted))
     return Found(

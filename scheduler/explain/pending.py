@@ -1,4 +1,4 @@
-"""All waiting pods, grouped by what holds them up and what they have in common."""
+"""Groups pending pods by cause and shape."""
 
 from __future__ import annotations
 
@@ -7,8 +7,10 @@ from collections import Counter
 from typing import TYPE_CHECKING, Final
 
 from scheduler.api.owners import controller_of
+from scheduler.api.selectors import EVERYTHING, Selector
 from scheduler.api.times import format_time
 from scheduler.explain.places import next_try, place_of, queue_counts
+from scheduler.explain.text.pending import with_groups
 from scheduler.explain.views import Pending, PendingGroup
 
 if TYPE_CHECKING:
@@ -20,25 +22,28 @@ _NAMES: Final = 100
 """Pods that a group lists by name."""
 
 
-def pending_view(scheduler: Scheduler, now: float, *, names: int = _NAMES) -> Pending:
-    """The waiting pods by profile, shape and who turned them down; the largest groups first.
+def pending_view(scheduler: Scheduler, now: float, *, names: int = _NAMES, selector: Selector = EVERYTHING) -> Pending:
+    """Return pending pods grouped by profile, shape and rejecting plugins, largest group first.
 
-    The cause is told in the words of the newest refusal of the group. A group lists at most `names` of its pods.
+    Each group has the message of its latest rejection and lists at most `names` pods. Only pods that match
+    `selector` are listed and counted.
     """
     members: dict[tuple[str, int, frozenset[str], str], list[QueuedPod]] = {}
     for entries in scheduler.queue.pending().values():
         for entry in entries:
             pod = entry.pod
-            key = (pod.scheduler_name, id(pod.shape), entry.rejectors, entry.gating_plugin)
-            members.setdefault(key, []).append(entry)
+            key = (pod.scheduler_name, id(pod.shape.shared), entry.rejectors, entry.gating_plugin)
+            if selector.matches(pod.shape.pod.metadata.labels):
+                members.setdefault(key, []).append(entry)
     groups = [_group(scheduler, entries, names) for entries in members.values()]
     counts = queue_counts(scheduler)
-    return Pending(
+    view = Pending(
         time=format_time(now),
         total=len(scheduler.queue),
         queues=counts,
         groups=tuple(sorted(groups, key=lambda group: (-group.count, group.oldest, group.example))),
     )
+    return view if selector.empty else with_groups(view, view.groups)
 
 
 def _group(scheduler: Scheduler, entries: list[QueuedPod], names: int) -> PendingGroup:

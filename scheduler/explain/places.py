@@ -1,4 +1,4 @@
-"""Where pods are on their way through the scheduler."""
+"""Finds which queue or scheduling stage pods are in."""
 
 from __future__ import annotations
 
@@ -20,9 +20,9 @@ BINDING: Final = "binding"
 
 
 def queue_counts(scheduler: Scheduler) -> Mapping[str, int]:
-    """How many pods are where.
+    """Return the number of pods in each queue.
 
-    Nobody is being decided on while this is asked, so `inFlight` are the pods that wait for others at Permit or bind.
+    No cycle runs during this call, so `inFlight` counts the pods that are waiting at Permit or binding.
     """
     waiting = len(scheduler.waiting)
     return {

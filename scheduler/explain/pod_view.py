@@ -1,4 +1,4 @@
-"""A pod, and what is known of its way through the scheduler."""
+"""Builds the view of a pod: its state, queue history and latest attempt."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
     from scheduler.cache.pods import PodInfo
     from scheduler.cycle.scheduler import Scheduler
-    from scheduler.explain.records import Records
+    from scheduler.explain.recording.interface import Records
     from scheduler.queue.entry import QueuedPod
     from scheduler.queue.history import HistoryEntry
 
@@ -35,7 +35,7 @@ def find_pod(scheduler: Scheduler, namespace: str, name: str) -> PodInfo | None:
 
 
 def pod_view(scheduler: Scheduler, records: Records | None, namespace: str, name: str) -> PodView:
-    """What is known of a pod; of one that is gone, what is still kept of its last attempt."""
+    """Return the view of a pod. For a deleted pod, it has whatever is still stored of the last attempt."""
     pod = find_pod(scheduler, namespace, name)
     entry = scheduler.queue.get(namespace, name)
     latest = records.latest(namespace, name) if records is not None else None

@@ -15,8 +15,8 @@ if TYPE_CHECKING:
     from scheduler.cycle.algorithm import Decision
     from scheduler.cycle.outcome import Failure
     from scheduler.framework.interface import Eviction
-    from scheduler.framework.post_filter import PostFilterOutcome
-    from scheduler.framework.scoring import Int64s, Rows
+    from scheduler.framework.runtime.post_filter import PostFilterOutcome
+    from scheduler.framework.runtime.scoring import Int64s, Rows
     from scheduler.framework.status import Status
 
 _RECORD: Final = "record"
@@ -34,7 +34,7 @@ class NodeScore(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
 
 class NodeRejection(msgspec.Struct, frozen=True, omit_defaults=True, rename="camel", gc=False):
-    """A node that was turned down: by the first plugin to do so, or left out by PreFilter (`restricted`)."""
+    """A node rejected by a filter (the first to fail), or excluded by PreFilter (`restricted`)."""
 
     plugin: str
     code: str
@@ -62,11 +62,11 @@ class EvictionRecord(msgspec.Struct, frozen=True, rename="camel"):
 
 
 class PostFilterRecord(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
-    """What the PostFilter plugins did to make room.
+    """The result of the PostFilter plugins.
 
-    `nominated_node`: a node in prospect, "" to clear it, None to leave it. `deleted` are the victims that were not
-    leaving already; `ties` the candidates among which chance decides; `cleared_nominations` the pods of lower priority
-    that lose their nomination to the node.
+    `nominated_node` is the nominated node, "" to clear it, or None to leave it. `deleted` lists the victims that were
+    not already terminating, `ties` the equally good candidates, and `cleared_nominations` the lower-priority pods that
+    lose their nomination to the node.
     """
 
     code: str

@@ -1,4 +1,4 @@
-"""Work in short steps, between which others may go on: a generator that yields nothing and returns what came of it."""
+"""Runs interruptible work: generators that yield between short steps and return a result."""
 
 from __future__ import annotations
 

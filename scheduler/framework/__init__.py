@@ -1,1 +1,1 @@
-"""What plugins are written against, and what runs them."""
+"""The plugin interfaces and the runtime that calls them. Plugin authors import from `scheduler.sdk`."""

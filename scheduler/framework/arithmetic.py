@@ -15,10 +15,10 @@ _EXACT: Final = 1 << 53
 
 
 def divide(dividends: Int64s, divisors: Int64s | int, *, bound: int) -> Int64s:
-    """The quotients as int64, truncated toward zero as Go's `/`; no divisor may be 0.
+    """Return int64 quotients, truncated toward zero like Go's `/`. No divisor may be 0.
 
-    `bound` is a number that no operand exceeds in size. Below 2**53 the division is done in floats, which is exact and
-    twice as fast.
+    `bound` limits the magnitude of all operands. Below 2**53 the division uses floats, which is exact and twice as
+    fast.
     """
     if bound < _EXACT:
         truncated: Int64s = (dividends / divisors).astype(np.int64)
@@ -29,24 +29,24 @@ def divide(dividends: Int64s, divisors: Int64s | int, *, bound: int) -> Int64s:
 
 
 def some(values: npt.NDArray[Any]) -> bool:
-    """Whether any value is true, or not 0: `values.any()` for short vectors, of which most of the time is overhead."""
+    """Return `values.any()`, with less overhead on short vectors."""
     return bool(np.count_nonzero(values))
 
 
 def every(values: npt.NDArray[Any]) -> bool:
-    """Whether all values are true, or not 0; as `some`."""
+    """Return `values.all()`, with less overhead on short vectors."""
     return bool(np.count_nonzero(values) == values.size)
 
 
 def bounds(values: npt.NDArray[Any]) -> tuple[int, int]:
-    """The lowest and the highest of integers, of which there must be any; as `some`."""
+    """Return the minimum and maximum of a non-empty integer vector."""
     return int(np.minimum.reduce(values)), int(np.maximum.reduce(values))
 
 
 def normalize(scores: Int64s, *, reverse: bool = False) -> Int64s:
-    """Scores in proportion to the highest one, which becomes 100; the other way round if `reverse`.
+    """Scale scores so that the highest becomes 100. With `reverse`, subtract the results from 100.
 
-    If no score is above 0 all stay as they are (reversed: become 100).
+    If no score is above 0, they are unchanged (with `reverse`, all become 100).
     Source: pkg/scheduler/framework/plugins/helper/normalize_score.go.
     """
     highest = int(np.maximum.reduce(scores, initial=0))

@@ -1,4 +1,4 @@
-"""The codes that filters answer with: which there are among those of many nodes."""
+"""Finds the distinct codes in a filter's result."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _HIGH: Final = 64
 
 
 def codes_in(codes: Codes) -> list[int]:
-    """The distinct codes that are not 0, in ascending order; there are few of them, and mostly they are small."""
+    """Return the distinct non-zero codes in ascending order. Optimised for few, small codes."""
     if len(codes) <= _SHORT:
         return sorted({code for code in codes.tolist() if code})
     highest = int(np.maximum.reduce(codes))

@@ -1,4 +1,4 @@
-"""One attempt to place one pod: what plugins are given, and what they hand on to each other."""
+"""The context that plugins receive during one scheduling attempt."""
 
 from __future__ import annotations
 
@@ -13,35 +13,33 @@ if TYPE_CHECKING:
     import numpy as np
     import numpy.typing as npt
 
-    from scheduler.cache.nominations import Rivals
+    from scheduler.cache.nominations import NominatedPods
     from scheduler.cache.pods import PodInfo
     from scheduler.cache.shapes import PodShape
     from scheduler.cache.state import ClusterState
     from scheduler.cache.what_if import WhatIf
     from scheduler.client.extender.interface import Extender
     from scheduler.framework.diagnosis import Rejections
-    from scheduler.framework.interface import FilterPlugin
-    from scheduler.framework.post_filter import PostFilterOutcome
-    from scheduler.framework.recorder import PluginRecorder
+    from scheduler.framework.plugin_metrics import PluginRecorder
+    from scheduler.framework.results import PostFilterOutcome
     from scheduler.framework.trace import Trace
 
 
 class Cycle:
     """The context of a scheduling attempt.
 
-    - `pod`, `shape`, `state`: the pod, what it shares with its like, and the cluster.
+    - `pod`, `shape`, `state`: the pod, its shape, and the cluster.
     - `nodes`: all rows of the node table.
-    - `feasible`: rows (intp) of the feasible nodes, in no particular order; set before PreScore.
-    - `data`: what a plugin keeps from one point to the next, under its name.
-    - `filters`: the filters that have a say for this pod, in order; `rejections`: why nodes were turned down. Both are
-      set before PostFilter, and `post_filter` is what came of that.
-    - `rivals`: what `by_columns.rivals_of` found, and when.
-    - `extenders`: what extenders are asked about the pod; `bare`: whether they sent nodes back whole, which are scored
-      as if nothing ran on them.
-    - `trial`: the changes that the state is tried with at this moment, if it is.
-    - `trace`: what is noted of the attempt for its record, None where none is kept.
-    - `recorder`: what counts and times the plugins, None where nobody wants to know; `sampled`: whether each plugin is
-      timed in this cycle.
+    - `feasible`: rows (intp) of the feasible nodes, unordered. Set before PreScore.
+    - `data`: values that a plugin passes between extension points, under its name.
+    - `filters`, `rejections`: the active filters in order, and why nodes were rejected. Set before PostFilter.
+    - `post_filter`: the outcome of PostFilter.
+    - `rivals`: the cached result of `batch_filter.nominated_pods_of`, with its version.
+    - `extenders`: the extender calls for the pod.
+    - `bare`: whether an extender returned full node objects, which are scored as if they had no pods.
+    - `trial`: the hypothetical changes currently applied to the state, if any.
+    - `trace`: the steps for the decision record, or None if recording is off.
+    - `recorder`, `sampled`: the plugin metrics, if any, and whether each plugin is timed in this cycle.
     """
 
     __slots__ = (
@@ -84,9 +82,9 @@ class Cycle:
         self.extenders = ExtenderCalls(extenders, pod)
         self.bare = False
         self.feasible: npt.NDArray[np.intp] | None = None
-        self.filters: list[FilterPlugin] = []
+        self.filters: list[Any] = []  # FilterPlugin, whose methods take a Cycle
         self.rejections: Rejections | None = None
-        self.rivals: tuple[tuple[int, int], Rivals] | None = None
+        self.rivals: tuple[tuple[int, int], NominatedPods] | None = None
         self.post_filter: PostFilterOutcome | None = None
         self.trial: WhatIf | None = None
         self.recorder = recorder

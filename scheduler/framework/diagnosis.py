@@ -1,4 +1,4 @@
-"""Why a pod fits nowhere, kept as vectors and worded only when asked.
+"""Stores node rejections as vectors and formats their messages on demand.
 
 Source: pkg/scheduler/framework/types.go, Diagnosis and FitError.
 """
@@ -6,7 +6,7 @@ Source: pkg/scheduler/framework/types.go, Diagnosis and FitError.
 from __future__ import annotations
 
 from collections import Counter
-from typing import TYPE_CHECKING, Any, Self
+from typing import TYPE_CHECKING, Any, Self, TypeAlias
 
 import numpy as np
 import numpy.typing as npt
@@ -17,8 +17,10 @@ from scheduler.framework.status import Code, Status
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
-    from scheduler.framework.cycle import Cycle
-    from scheduler.framework.interface import FilterPlugin
+
+# A Cycle holds its Rejections, so this module cannot import these two types.
+_Cycle: TypeAlias = Any
+_FilterPlugin: TypeAlias = Any
 
 Codes = npt.NDArray[np.unsignedinteger[Any]]
 Mask = npt.NDArray[np.bool_]
@@ -26,21 +28,21 @@ Group = tuple[Status, npt.NDArray[np.intp]]
 
 
 class Rejections:
-    """The status of every node that was looked at and turned down.
+    """The status of every rejected node.
 
-    - `evaluated`: bool over rows; nodes that were filtered.
-    - `verdicts`: the filters that ran, in order, each with its codes over rows.
+    - `evaluated`: a mask of the rows that were filtered.
+    - `verdicts`: the filters that ran, in order, each with its codes by row.
     - `overrides`: statuses of single rows that take precedence (nominated pods, extenders).
-    - `strangers`: what extenders say of nodes that are not there, by name.
-    - `absent`: the status of all nodes that were not filtered (left out by PreFilter, or all if it refused the pod).
-    - `unschedulable_plugins`: who must be heard before the pod is tried again.
+    - `strangers`: statuses that extenders returned for unknown nodes, by name.
+    - `absent`: the status of unfiltered nodes: those that PreFilter excluded, or all if it rejected the pod.
+    - `unschedulable_plugins`: the plugins whose hints decide when the pod is retried.
     """
 
-    def __init__(self, cycle: Cycle) -> None:
+    def __init__(self, cycle: _Cycle) -> None:
         self.cycle = cycle
         self.live: Mask = cycle.state.nodes.live[: cycle.nodes.size]
         self.evaluated: Mask = np.zeros(cycle.nodes.size, np.bool_)
-        self.verdicts: list[tuple[FilterPlugin, Codes]] = []
+        self.verdicts: list[tuple[_FilterPlugin, Codes]] = []
         self.overrides: dict[int, Status] = {}
         self.strangers: dict[str, Status] = {}
         self.absent: Status | None = None
@@ -53,24 +55,24 @@ class Rejections:
         cls,
         live: Mask,
         evaluated: Mask,
-        verdicts: list[tuple[FilterPlugin, Codes]],
+        verdicts: list[tuple[_FilterPlugin, Codes]],
         overrides: dict[int, Status],
     ) -> Self:
-        """Those of an attempt in the past, of which there is no context any more: plugins word their codes without."""
+        """Rebuild the rejections of a past attempt. The filters' `status` gets None for the cycle."""
         past = cls.__new__(cls)
-        past.cycle = None  # type: ignore[assignment]
+        past.cycle = None
         past.live, past.evaluated, past.verdicts, past.overrides = live, evaluated, verdicts, overrides
         past.strangers, past.absent, past.pre_filter_message, past.unschedulable_plugins = {}, None, "", set()
         past._groups = None
         return past
 
     def settle(self) -> Self:
-        """Nothing is turned down any more but what was so far: from now on `groups` are found once."""
+        """Cache `groups`. No rejection may be added afterwards."""
         self._groups = list(self._found())
         return self
 
     def groups(self) -> Iterable[Group]:
-        """(status, rows) for each distinct way in which filtered nodes were turned down."""
+        """Return (status, rows) for each distinct rejection of filtered nodes."""
         return self._found() if self._groups is None else self._groups
 
     def _found(self) -> Iterator[Group]:
@@ -92,17 +94,18 @@ class Rejections:
             left &= ~hit
 
     def status_of(self, row: int) -> Status | None:
-        """Why the node in a row was turned down, None if it fits; it must have been looked at."""
+        """Return the rejection of an evaluated row, or None if the pod fits."""
         status = self.overrides.get(row)
         if status is not None:
             return None if status.code is Code.SUCCESS else status
         for plugin, codes in self.verdicts:
             if codes[row]:
-                return plugin.status(self.cycle, int(codes[row])).by(plugin.name)
+                rejection: Status = plugin.status(self.cycle, int(codes[row]))
+                return rejection.by(plugin.name)
         return None
 
     def statuses(self) -> dict[int, Status]:
-        """The status of each node that was turned down, by row; absent ones included."""
+        """Return the status of each rejected node by row, including unfiltered nodes."""
         by_row: dict[int, Status] = {}
         for status, rows in self.groups():
             by_row.update(dict.fromkeys(rows.tolist(), status))
@@ -112,7 +115,7 @@ class Rejections:
         return by_row
 
     def rows_with(self, wanted: Code) -> npt.NDArray[np.intp]:
-        """The rows whose status has the given code, in ascending order (NodesForStatusCode)."""
+        """Return the rows whose status has this code, in ascending order (NodesForStatusCode)."""
         parts = [rows for status, rows in self.groups() if status.code is wanted]
         if self.absent is not None and self.absent.code is wanted:
             parts.append(np.flatnonzero(self.live & ~self.evaluated))
@@ -121,11 +124,11 @@ class Rejections:
         return np.sort(np.concatenate(parts)) if parts else np.empty(0, np.intp)
 
     def rejecting_plugins(self) -> set[str]:
-        """All plugins that must be heard: those of PreFilter and the first to reject any node."""
+        """Return the plugins that rejected the pod at PreFilter or were the first to reject a node."""
         return self.unschedulable_plugins | {status.plugin for status, _ in self.groups() if status.plugin}
 
     def pending_plugins(self) -> set[str]:
-        """Those of the rejecting plugins that expect to let the pod go without anything changing for it (Pending)."""
+        """Return the rejecting plugins whose status is Pending."""
         return {status.plugin for status, _ in self.groups() if status.code is Code.PENDING}
 
     def message(self, post_filter: str = "") -> str:

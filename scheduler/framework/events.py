@@ -1,7 +1,7 @@
-"""What happens in the cluster, as plugins ask to hear of it (k8s.io/kube-scheduler/framework/types.go).
+"""Cluster events and queueing hints (k8s.io/kube-scheduler/framework/types.go).
 
-A plugin that rejects a pod names the events that may change its mind, each with a hint: a function that looks at
-the event's old and new object and says whether a pod of the given shape is worth another try.
+A plugin registers the events that may make a rejected pod schedulable. A hint function inspects the event's old and new
+object and decides whether to requeue the pod.
 """
 
 from __future__ import annotations
@@ -13,11 +13,12 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 
 if TYPE_CHECKING:
+    from scheduler.api.kinds import Kind
     from scheduler.cache.pods import PodInfo
 
 
 class ActionType(enum.IntFlag):
-    """What happened to an object; combinations are possible."""
+    """Flags for the kinds of change to an object."""
 
     NONE = 0
     ADD = 1 << 0
@@ -80,11 +81,22 @@ class EventResource(enum.StrEnum):
     DEVICE_CLASS = "resource.k8s.io/DeviceClass"
     WILDCARD = "*"
 
+    @classmethod
+    def of(cls, key: str) -> EventResource:
+        """Return the one resource for a `Kind.key`, creating it if it is not listed above."""
+        if key not in _BY_KEY:
+            member = _BY_KEY[key] = str.__new__(cls, key)
+            member._name_ = member._value_ = key
+        return _BY_KEY[key]
+
+
+_BY_KEY: Final = {resource.value.rsplit("/", 1)[-1]: resource for resource in EventResource}
+
 
 class ClusterEvent:
-    """One thing that happened: to which kind of object, and what. Not to be changed.
+    """A resource kind and an action. Treat it as immutable.
 
-    `label` is how metrics and logs name it, e.g. "NodeAdd" or "AssignedPodDelete" (ClusterEvent.Label).
+    `label` is its name in metrics and logs, such as "NodeAdd" or "AssignedPodDelete" (ClusterEvent.Label).
     """
 
     __slots__ = ("_hash", "action", "label", "resource")
@@ -93,7 +105,7 @@ class ClusterEvent:
         self.resource = resource
         self.action = action
         self.label = custom_label or f"{resource}{_ACTION_WORDS.get(action, '')}"
-        self._hash = hash((self.label, int(action)))  # of enums it takes a microsecond
+        self._hash = hash((self.label, int(action)))  # hashing enums takes a microsecond
 
     def __hash__(self) -> int:
         return self._hash
@@ -113,29 +125,31 @@ class ClusterEvent:
 
 
 class OfProfile(msgspec.Struct, frozen=True):
-    """What an event is about that concerns all pods of one profile: its scheduler name."""
+    """The object of an event that affects all pods of the profile with this scheduler name."""
 
     name: str
 
 
 class QueueingHint(enum.IntEnum):
-    """Whether an event makes another try worth while."""
+    """Whether an event should requeue a pod."""
 
     SKIP = 0
     QUEUE = 1
 
 
 HintFunction = Callable[["PodInfo", Any, Any], QueueingHint]
-"""(the waiting pod, the object before or None, the object after or None) -> hint.
+"""(waiting pod, old object or None, new object or None) -> hint.
 
-Node events carry `api.Node`, pod events `PodInfo`, all others the api struct of their kind. A hint looks at nothing
-of the waiting pod but its shape, unless the event is about that very pod (TARGET_POD): it is run once per shape.
+Node events carry `api.Node`, pod events `PodInfo`, and others the API struct of their kind. Out-of-tree hints run for
+each pod. In-tree hints run once per shape, so they may read only the shape, except for TARGET_POD events.
 """
 
 
 class EventHint(msgspec.Struct, frozen=True):
-    """One kind of event that a plugin asks to hear of; no hint function means that any such event may help."""
+    """An event that a plugin registers. Without a hint function, every such event requeues the pod."""
 
-    resource: EventResource
+    resource: EventResource | Kind[Any]
     actions: ActionType
     hint: HintFunction | None = None
+    per_pod: bool = False
+    """Runs an in-tree hint for each pod, so that it may read fields outside the shape, such as claim names."""

@@ -1,4 +1,4 @@
-"""What the scheduling cycle asks extenders for one pod, and what it makes of their answers.
+"""Calls the extenders for one pod and combines their responses.
 
 Source: findNodesThatPassExtenders, prioritizeNodes and extendersBinding in pkg/scheduler/schedule_one.go, callExtenders
 in pkg/scheduler/framework/preemption/preemption.go.
@@ -13,7 +13,8 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 
 from scheduler.client.extender.interface import CandidateVictims, ExtenderError
-from scheduler.framework.interface import Eviction
+from scheduler.concurrency.suspension import wait_for
+from scheduler.framework.results import Eviction
 from scheduler.framework.status import unresolvable, unschedulable
 
 if TYPE_CHECKING:
@@ -26,16 +27,16 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 EXTENDER: Final = "Extender"
-"""Stands among the plugins that turned a pod down for extenders that did (ExtenderName in framework/types.go)."""
+"""The plugin name under which extenders reject pods (ExtenderName in framework/types.go)."""
 
 SCALE: Final = 10
-"""From scores of extenders, 0 to 10, to those of plugins, 0 to 100."""
+"""Converts extender scores (0 to 10) to plugin scores (0 to 100)."""
 
 
 class ExtendersFiltered(msgspec.Struct, frozen=True):
-    """The nodes that all extenders let pass; why others were turned down, by name, as far as the extenders say.
+    """The nodes that passed all extenders, and the reported rejections by node name.
 
-    `whole`: one of them sent nodes back, instead of their names.
+    `whole` is true if an extender returned node objects instead of names.
     """
 
     kept: Sequence[str]
@@ -44,64 +45,61 @@ class ExtendersFiltered(msgspec.Struct, frozen=True):
 
 
 class Refused(msgspec.Struct, frozen=True):
-    """The nodes that one extender turned down, with its reasons; with `unresolvable` ones no eviction helps."""
+    """One extender's rejection reasons by node. Preemption cannot help on `unresolvable` nodes."""
 
     failed: Mapping[str, str]
     unresolvable: Mapping[str, str]
 
 
 class ExtenderCalls:
-    """The extenders, as they are asked about one pod in one attempt.
+    """The extender calls for one pod in one attempt.
 
-    Those that take no interest in the pod are left out. What they answer to Filter and Prioritize is remembered, so
-    that the attempt can be gone through again without asking them a second time. `refused` are the nodes that an
-    extender turned down when it was last asked to filter, `preempted` the victims that it agreed to, by its name.
+    Extenders that are not interested in the pod are skipped. Filter and Prioritize responses are stored for `replay`.
+    By extender name, `refused` holds the rejections of its last Filter call and `preempted` the victims that it
+    accepted.
     """
 
-    __slots__ = ("_answers", "_extenders", "_interested", "_pod", "_replayed", "preempted", "refused")
+    __slots__ = ("_extenders", "_interested", "_pod", "_replayed", "_results", "preempted", "refused")
 
     def __init__(self, extenders: Sequence[Extender], pod: PodInfo) -> None:
         self._extenders = extenders
         self._pod = pod
         self._interested: list[Extender] | None = None
-        self._answers: list[tuple[Extender, frozenset[str], Any]] = []
+        self._results: list[tuple[Extender, frozenset[str], Any]] = []
         self._replayed: deque[tuple[Extender, frozenset[str], Any]] | None = None
         self.refused: dict[str, Refused] = {}
         self.preempted: dict[str, Mapping[str, VictimUIDs]] = {}
 
     def __bool__(self) -> bool:
-        """Whether there are any, interested or not."""
+        """Return whether any extender is configured."""
         return bool(self._extenders)
 
     @property
     def filters(self) -> bool:
-        """Whether any takes part in filtering, interested or not."""
+        """Whether any configured extender filters."""
         return any(extender.filters for extender in self._extenders)
 
     @property
     def prioritizes(self) -> bool:
-        """Whether any takes part in scoring, interested or not."""
+        """Whether any configured extender scores."""
         return any(extender.prioritizes for extender in self._extenders)
 
     @property
     def interested(self) -> list[Extender]:
-        """Those that are asked about this pod, in order. Raises ExtenderError where that can't be told."""
+        """The extenders to call for this pod, in order. Raises ExtenderError if that cannot be determined."""
         if self._interested is None:
             self._interested = [extender for extender in self._extenders if extender.interested(self._pod)]
         return self._interested
 
     def replay(self) -> ExtenderCalls:
-        """The same calls, answered from memory in the order in which they were made."""
-        twin = ExtenderCalls(self._extenders, self._pod)
-        twin._interested = self._interested
-        twin._replayed = deque(self._answers)
-        return twin
+        """Return a copy that serves the stored responses in their original order."""
+        clone = ExtenderCalls(self._extenders, self._pod)
+        clone._interested = self._interested
+        clone._replayed = deque(self._results)
+        return clone
 
     def filter(self, nodes: Sequence[str]) -> ExtendersFiltered:
-        """Ask one after the other which nodes the pod may go to, while any are left.
-
-        Raises ExtenderError for one that fails and must not.
-        """
+        """Run each extender's Filter while nodes remain. Raises ExtenderError if a non-ignorable one fails."""
         statuses: dict[str, Status] = {}
         whole = False
         for extender in self.interested:
@@ -110,26 +108,23 @@ class ExtenderCalls:
             if not extender.filters:
                 continue
             try:
-                answer = self._answer(extender, nodes, lambda asked, of: asked.filter(self._pod, of))
-            except ExtenderError as problem:
+                result = self._result(extender, nodes, lambda asked, of: asked.filter(self._pod, of))
+            except ExtenderError as exc:
                 if not extender.ignorable:
                     raise
-                log.info("Skipping extender %s, which failed and is ignorable: %s", extender.name, problem)
+                log.info("Skipping extender %s, which failed and is ignorable: %s", extender.name, exc)
                 continue
-            self.refused[extender.name] = Refused(answer.failed, answer.unresolvable)
-            for name, reason in answer.failed.items():
+            self.refused[extender.name] = Refused(result.failed, result.unresolvable)
+            for name, reason in result.failed.items():
                 statuses[name] = unschedulable(reason)
-            for name, reason in answer.unresolvable.items():
+            for name, reason in result.unresolvable.items():
                 statuses[name] = unresolvable(reason)
-            nodes = answer.kept
-            whole = whole or answer.whole
+            nodes = result.kept
+            whole = whole or result.whole
         return ExtendersFiltered(nodes, statuses, whole)
 
     def scores(self, nodes: Sequence[str]) -> list[tuple[str, int, Sequence[HostScore]]]:
-        """(extender, weight, scores 0 to 10) of all extenders that score, asked at the same time.
-
-        One that fails gives no scores.
-        """
+        """Call Prioritize concurrently and return (extender, weight, scores 0 to 10). Failed calls are omitted."""
         asked = [extender for extender in self.interested if extender.prioritizes]
         futures = {}
         if self._replayed is None:
@@ -137,24 +132,24 @@ class ExtenderCalls:
         given = []
         for extender in asked:
             try:
-                scores = self._answer(extender, nodes, lambda asked, _: futures[id(asked)].result())
-            except ExtenderError as problem:
-                log.debug("No scores from extender %s for pod %s: %s", extender.name, self._pod.key, problem)
+                scores = self._result(extender, nodes, lambda asked, _: wait_for(futures[id(asked)]))
+            except ExtenderError as exc:
+                log.debug("No scores from extender %s for pod %s: %s", extender.name, self._pod.key, exc)
                 continue
             given.append((extender.name, extender.weight, scores))
         return given
 
     async def bind(self, node: str) -> str:
-        """Let the first extender that binds do so; its name, "" if there is none. Raises ExtenderError if it fails."""
+        """Bind through the first binding extender and return its name, or "" if none. Raises ExtenderError."""
         for extender in self.interested if any(extender.binds for extender in self._extenders) else ():
             if not extender.binds:
                 continue
             try:
                 await extender.bind(self._pod, node)
-            except ExtenderError as problem:
+            except ExtenderError as exc:
                 if not extender.ignorable:
                     raise
-                log.info("Skipping extender %s in bind, which failed and is ignorable: %s", extender.name, problem)
+                log.info("Skipping extender %s in bind, which failed and is ignorable: %s", extender.name, exc)
                 continue
             return extender.name
         return ""
@@ -162,22 +157,20 @@ class ExtenderCalls:
     def preempt(
         self, candidates: Sequence[Eviction], pods_on: Callable[[str], Sequence[PodInfo] | None]
     ) -> Sequence[Eviction]:
-        """The candidates for preemption that are left once all extenders that preempt have had their say.
+        """Return the preemption candidates that all preempting extenders accept.
 
-        `pods_on` gives the pods of a node, None for one that is not there. Raises ExtenderError where one fails and
-        must not.
+        `pods_on` returns a node's pods, or None for an unknown node. Raises ExtenderError if a non-ignorable extender
+        fails.
         """
         for extender in self.interested if candidates else ():
             if not extender.preempts:
                 continue
             try:
                 chosen = self._chosen(extender, candidates, pods_on)
-            except ExtenderError as problem:
+            except ExtenderError as exc:
                 if not extender.ignorable:
                     raise
-                log.info(
-                    "Skipping extender %s in preemption, which failed and is ignorable: %s", extender.name, problem
-                )
+                log.info("Skipping extender %s in preemption, which failed and is ignorable: %s", extender.name, exc)
                 continue
             for eviction in chosen:
                 if not eviction.victims and not extender.ignorable:
@@ -193,37 +186,37 @@ class ExtenderCalls:
         candidates: Sequence[Eviction],
         pods_on: Callable[[str], Sequence[PodInfo] | None],
     ) -> list[Eviction]:
-        """The candidates as an extender wants them, with the pods that it names."""
+        """Return the candidates and victims that one extender selects."""
         sent = {one.node: CandidateVictims(one.victims, one.violations) for one in candidates}
         chosen = []
         agreed = self.preempted[extender.name] = extender.preempt(self._pod, sent)
-        for node, answer in agreed.items():
-            there = pods_on(node)
-            if there is None:
+        for node, result in agreed.items():
+            existing = pods_on(node)
+            if existing is None:
                 raise ExtenderError(f'nodeinfo not found for node name "{node}"')
-            by_uid = {pod.uid: pod for pod in there}
-            for uid in answer.uids:
+            by_uid = {pod.uid: pod for pod in existing}
+            for uid in result.uids:
                 if uid not in by_uid:
                     raise ExtenderError(
                         f"extender: {extender.name} claims to preempt pod (UID: &{{{uid}}}) on node: {node}, "
                         "but the pod is not found on that node"
                     )
-            chosen.append(Eviction(node, tuple(by_uid[uid] for uid in answer.uids), answer.pdb_violations))
+            chosen.append(Eviction(node, tuple(by_uid[uid] for uid in result.uids), result.pdb_violations))
         return chosen
 
-    def _answer(self, extender: Extender, nodes: Sequence[str], ask: Callable[[Extender, Sequence[str]], Any]) -> Any:
-        """What an extender says of these nodes, from memory where that is replayed. Raises ExtenderError."""
+    def _result(self, extender: Extender, nodes: Sequence[str], ask: Callable[[Extender, Sequence[str]], Any]) -> Any:
+        """Return an extender's live or replayed response for these nodes. Raises ExtenderError."""
         about = frozenset(nodes)
         if self._replayed is not None:
-            asked, of, answer = self._replayed.popleft() if self._replayed else (None, about, None)
+            asked, of, result = self._replayed.popleft() if self._replayed else (None, about, None)
             if asked is not extender or of != about:
                 raise ExtenderError(f"extender {extender.name} was not asked about these nodes: {sorted(about)}")
         else:
             try:
-                answer = ask(extender, nodes)
-            except ExtenderError as problem:
-                answer = problem
-        self._answers.append((extender, about, answer))
-        if isinstance(answer, ExtenderError):
-            raise answer
-        return answer
+                result = ask(extender, nodes)
+            except ExtenderError as exc:
+                result = exc
+        self._results.append((extender, about, result))
+        if isinstance(result, ExtenderError):
+            raise result
+        return result

@@ -1,22 +1,27 @@
-"""What a plugin is built with, besides its arguments."""
+"""The scheduler services that a plugin factory receives."""
 
 from __future__ import annotations
 
 import random
 from collections.abc import Callable, Coroutine, Mapping
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 import msgspec
 
+from scheduler.client.objectwriter import ObjectWriter
 from scheduler.framework.waiting import WaitingPods
+from scheduler.framework.watched import Declarations, Watched
 from scheduler.metrics.scheduler_metrics import SchedulerMetrics
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from scheduler.api.kinds import Kind
     from scheduler.api.objects import ObjectReference, PersistentVolume, PersistentVolumeClaim, PodCondition
     from scheduler.cache.state import ClusterState
     from scheduler.framework.interface import Plugin
+
+T = TypeVar("T")
 
 
 class Binder(Protocol):
@@ -27,7 +32,7 @@ class Binder(Protocol):
 
 
 class Evictor(Protocol):
-    """The writes that preemption needs, of the same two writers. Both raise an exception where the API refuses."""
+    """The writes that preemption needs. They raise an exception if the API server rejects them."""
 
     async def set_pod_condition(
         self, namespace: str, name: str, uid: str, condition: PodCondition, *, present: Sequence[str] = ()
@@ -52,14 +57,13 @@ class Evictor(Protocol):
         """Set conditions and, unless None, the nominated node of a pod that is not bound, without waiting."""
 
     async def status_written(self, uid: str) -> None:
-        """Return once no patch of the pod's status is waiting or under way, whatever came of them."""
+        """Wait until no status patch of the pod is queued or in flight, whatever the result."""
 
 
 class VolumeWriter(Protocol):
-    """The writes that binding volumes needs, of the same two writers.
+    """The writes that volume binding needs.
 
-    Both answer the object as it is stored then, and raise an exception where the API refuses: if the object has changed
-    since, say.
+    Both return the stored object, and raise an exception if the API server rejects the write, as on a conflict.
     """
 
     async def update_volume(self, volume: PersistentVolume) -> PersistentVolume:
@@ -90,9 +94,9 @@ def _drop(work: Coroutine[Any, Any, None]) -> None:
 
 
 class Handle(msgspec.Struct, frozen=True):
-    """The scheduler as plugins see it: cluster state, writers, feature gates (by name).
+    """A plugin's access to the cluster state, API writers and feature gates.
 
-    What has a default does nothing there: that is for taking single decisions, which have no consequences.
+    The defaults do nothing, which suits single decisions without side effects.
     """
 
     state: ClusterState
@@ -103,16 +107,30 @@ class Handle(msgspec.Struct, frozen=True):
     evictor: Evictor | None = None
     volume_writer: VolumeWriter | None = None
     turn_down: Callable[[str, str], bool] = lambda _uid, _plugin: False
-    """(uid, plugin) -> whether a pod that waits at Permit or is in PreBind was turned down for the plugin's sake."""
+    """(uid, plugin) -> whether a pod in Permit or PreBind was rejected on the plugin's behalf."""
     spawn: Callable[[Coroutine[Any, Any, None]], None] = _drop
-    """Begins work that goes on beside scheduling."""
+    """Starts a background task."""
     recorders: Mapping[str, Recorder] = {}
-    """By profile."""
+    """Event recorders by profile name."""
     metrics: SchedulerMetrics = msgspec.field(default_factory=SchedulerMetrics)
     waiting: WaitingPods = msgspec.field(default_factory=WaitingPods)
-    """The pods that wait at Permit: `waiting.get(uid).allow(name)` lets one go on, `.reject(name, why)` does not."""
+    """The pods waiting at Permit. Use `waiting.get(uid).allow(name)` or `.reject(name, message)`."""
     random: random.Random = msgspec.field(default_factory=random.Random)
+    writer: ObjectWriter = msgspec.field(default_factory=ObjectWriter)
+    """Reads and writes single objects of any kind."""
+    declarations: Declarations = msgspec.field(default_factory=Declarations)
+    """Lets components that are not plugins watch kinds."""
+
+    def watched(self, kind: Kind[T]) -> Watched[T]:
+        """Return the cached objects of a kind in the plugin's `watches`."""
+        return Watched(self.state.objects, kind)
+
+    def record_event(self, regarding: ObjectReference, reason: str, note: str, *, warning: bool = False) -> None:
+        """Record an event on any object, in the name of the first profile, without waiting."""
+        if (recorder := next(iter(self.recorders.values()), None)) is not None:
+            type_ = "Warning" if warning else "Normal"
+            recorder.record(regarding, type=type_, reason=reason, action="Scheduling", note=note)
 
 
 Factory = Callable[[Any, Handle], "Plugin"]
-"""(typed arguments or None, handle) -> plugin. Raises ValueError if the arguments make no sense."""
+"""(arguments or None, handle) -> plugin. Raises ValueError for invalid arguments."""

@@ -1,67 +1,72 @@
-"""The extension points that a plugin may implement; nothing here does any work.
+"""The base classes of the extension points.
 
-A plugin subclasses one class for each extension point that it takes part in. Filter and Score answer for all nodes of
-a `NodeView` at once, as vectors. The order of calls, and what Skip, Unschedulable, UnschedulableAndUnresolvable, Wait
-and Error mean at each point, are kube-scheduler's (k8s.io/kube-scheduler/framework/interface.go).
+A plugin subclasses one class for each extension point that it implements. Filter and Score return a vector for all
+nodes of a `NodeView`. The call order and the meaning of each status are kube-scheduler's
+(k8s.io/kube-scheduler/framework/interface.go).
 """
 
 from __future__ import annotations
 
 import abc
-from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, ClassVar
 
-import msgspec
-
 from scheduler.cache.changes import Change
+from scheduler.framework.results import Codes as Codes
+from scheduler.framework.results import Eviction as Eviction
+from scheduler.framework.results import NodeNames as NodeNames
+from scheduler.framework.results import PostFilterResult as PostFilterResult
+from scheduler.framework.results import Scores as Scores
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable, Sequence
     from collections.abc import Set as AbstractSet
 
-    import numpy as np
-    import numpy.typing as npt
-
+    from scheduler.api.kinds import Kind, Permission
     from scheduler.cache.nodes import NodeView
     from scheduler.cache.pods import PodInfo
     from scheduler.framework.cycle import Cycle
     from scheduler.framework.events import EventHint
     from scheduler.framework.status import Status
 
-    Codes = npt.NDArray[np.unsignedinteger[Any]]
-    Scores = npt.NDArray[np.int64]
-
 
 class Plugin(abc.ABC):
-    """What all plugins have: the name that configuration and metrics know them by."""
+    """The base of all plugins. `name` identifies the plugin in configuration and metrics."""
 
     name: ClassVar[str]
 
+    watches: Sequence[Kind[Any]] = ()
+    """The kinds that the plugin reads, besides pods, nodes and namespaces. Set it on the class or in `__init__`."""
+
+    writes: Sequence[Permission] = ()
+    """The RBAC permissions that its writes need, from `Kind.allow`."""
+
+    out_of_tree: bool = False
+    """Set by the runtime on plugins that are not part of Berth. See `runtime.boundary`."""
+
     sees_labels: ClassVar[bool] = True
-    """Whether what it says for good (`pre_filter_settled`, `pre_score_settled`) or by row (without `per_cycle`) may
-    depend on the labels of the pod. Where none of a profile's plugins sees them, pods that differ in nothing else, as
-    those of an indexed Job, share all that is kept by shape. Of others nothing is kept, so they may see labels."""
+    """Whether an in-tree plugin's cached results may depend on pod labels. If this is false throughout a profile, pods
+    that differ only in labels (as in an indexed Job) share caches. Uncached results may always depend on labels.
+    """
 
     def take_over(self, former: Plugin) -> None:  # noqa: B027 (most have nothing to take over)
-        """Go on with what `former` is in the middle of: this plugin replaces it, with other arguments.
+        """Take over state from the instance that this one replaces after its arguments changed.
 
-        Called before the new one is asked anything, when a profile is changed while the scheduler runs. A plugin whose
-        arguments stay the same is not made anew. Pods that `former` has reserved something for, or made wait, are seen
-        through by `former`.
+        Called before any extension point. `former` still finishes the pods that it reserved or made wait. A plugin with
+        unchanged arguments is not replaced.
         """
 
 
 class PreEnqueuePlugin(Plugin):
-    """Holds a pod back before it is queued."""
+    """Gates a pod before it enters the active queue."""
 
     @abc.abstractmethod
     def pre_enqueue(self, pod: PodInfo) -> Status | None:
-        """None lets the pod in; a refusal keeps it gated until an event that the plugin hints at."""
+        """Return None to admit the pod, or a rejection to gate it until a registered event occurs."""
 
-    def let_go(self, held: AbstractSet[str]) -> AbstractSet[str] | None:
-        """Of pods that it holds back, by uid, those that it may let go by now; None if each is to be asked for.
+    def ungated_pods(self, held: AbstractSet[str]) -> AbstractSet[str] | None:
+        """Return the UIDs in `held` that may now be admitted, or None to have `pre_enqueue` called for each.
 
-        It would turn down the others as UnschedulableAndUnresolvable, in the words that it has used before.
+        The others stay gated as UnschedulableAndUnresolvable, with their previous message.
         """
         del held
         return None
@@ -72,33 +77,24 @@ class QueueSortPlugin(Plugin):
 
     @abc.abstractmethod
     def sort_key(self, pod: PodInfo, enqueued: float) -> Any:
-        """A key that compares as the pod should be ordered; smaller comes first.
-
-        `enqueued` is when the pod (last) entered the queue, in seconds.
-        """
-
-
-class NodeNames(msgspec.Struct, frozen=True):
-    """A PreFilter's answer that only the named nodes need be looked at."""
-
-    names: frozenset[str]
+        """Return the pod's sort key; smaller is first. `enqueued` is when it last entered the queue, in seconds."""
 
 
 class PreFilterPlugin(Plugin):
-    """Looks at the pod once before its nodes are filtered."""
+    """Runs once per attempt, before filtering."""
 
     @abc.abstractmethod
     def pre_filter(self, cycle: Cycle) -> Status | NodeNames | None:
-        """None: go on; SKIP: leave my Filter out; NodeNames: only those; a refusal ends the attempt.
+        """Return None to continue, SKIP to skip this plugin's Filter, NodeNames to restrict nodes, or a rejection.
 
-        What is found here is handed on to Filter in `cycle.data` under the plugin's name.
+        Pass values to Filter in `cycle.data`, under the plugin's name.
         """
 
-    def pre_filter_settled(self, cycle: Cycle) -> bool:
-        """Whether every pod of the shape will get the answer that this one just got, whatever becomes of the cluster.
+    def pre_filter_is_constant(self, cycle: Cycle) -> bool:
+        """Return whether the last result holds for every pod of the shape, in any cluster state.
 
-        Then the runtime need not ask again: it hands what was left in `cycle.data` on to all of them. Shapes that are
-        pinned to different nodes (`PinnedShape`) count as one here: whoever goes by the pin has not settled.
+        If so, the result and its `cycle.data` entries are cached. Shapes pinned to different nodes (`PinnedShape`)
+        share this cache, so a result that depends on the pin is not constant.
         """
         return False
 
@@ -107,50 +103,58 @@ class FilterPlugin(Plugin):
     """Decides which nodes the pod fits on."""
 
     depends: ClassVar[Change] = Change.NONE
-    """Row-wise dependence: after which changes of a node its verdict must be made anew. The runtime keeps the
-    verdicts of a shape and asks for the changed rows only."""
+    """The node changes that invalidate that node's cached result. An out-of-tree plugin is cached only if it
+    sets this.
+    """
 
     per_cycle: ClassVar[bool] = False
-    """True for verdicts that depend on more than the node's own row (topology): asked for all nodes in each cycle."""
+    """Disables caching, for results that depend on more than the node's own row, such as topology."""
 
     feasible_only: ClassVar[bool] = False
-    """True to be asked, in each cycle, about those nodes only that all filters before it let pass."""
+    """If true, the filter runs in every cycle, and only on nodes that passed the earlier filters."""
 
     may_fail: ClassVar[bool] = False
-    """True where `status` may answer Error for some code: such a node ends the attempt."""
+    """Whether `status` may return Error, which ends the attempt."""
+
+    rechecked: ClassVar[bool | None] = None
+    """Whether PreFilter and Filter run again on the chosen node if the cluster changed during a suspended attempt.
+
+    They then run after Reserve, in a new cycle. By default they do for every in-tree filter without Reserve, which
+    would count the pod's own reservation against it. An out-of-tree filter opts in, because it may suspend again.
+    """
 
     @abc.abstractmethod
     def filter(self, cycle: Cycle, nodes: NodeView) -> Codes | None:
-        """Unsigned ints, one a row of `nodes`: 0 fits, anything else is a code that `status` words.
+        """Return an unsigned integer for each row of `nodes`: 0 if the pod fits, otherwise a code for `status`.
 
-        None means that the pod fits on all of them. The array is the caller's afterwards.
+        None means that it fits on all. The caller takes ownership of the array.
         """
 
     def code_at(self, cycle: Cycle, row: int) -> int | None:
-        """What `filter` says of one node, where plain numbers are quicker; None where they are not."""
+        """Return the `filter` result for one row without array overhead, or None to fall back to `filter`."""
         return None
 
     def filter_key(self, cycle: Cycle) -> Hashable:
-        """All that the verdicts by row depend on of the pod: shapes with equal keys share them, and their epochs.
+        """Return all pod data that cached results depend on. Shapes with equal keys share results and epochs.
 
-        None (the default) stands for anything: then each shape has its own.
+        With None, the default, each shape has its own cache.
         """
         return None
 
     @abc.abstractmethod
     def status(self, cycle: Cycle, code: int) -> Status:
-        """What a code means: Unschedulable or UnschedulableAndUnresolvable (or Error) and its reasons."""
+        """Return the status for a code: Unschedulable, UnschedulableAndUnresolvable or Error, with reasons."""
 
     def can_fail(self, cycle: Cycle) -> bool:
-        """Whether a code may mean Error in this very cycle; asked only of filters that turned nodes down."""
+        """Return whether a code may mean Error in this cycle."""
         return self.may_fail
 
     def epoch(self, cycle: Cycle) -> Hashable:
-        """A value that changes when the verdicts of all rows must be made anew, beyond what `depends` says."""
+        """Return a value whose change invalidates the cached results of all rows."""
         return None
 
-    def epoch_settled(self, cycle: Cycle) -> bool:
-        """Whether the epoch is the same for every pod of the shape, whatever becomes of the cluster."""
+    def epoch_is_constant(self, cycle: Cycle) -> bool:
+        """Return whether the epoch is the same for every pod of the shape, in any cluster state."""
         return False
 
 
@@ -159,46 +163,18 @@ class PostFilterPlugin(Plugin):
 
     @abc.abstractmethod
     def post_filter(self, cycle: Cycle) -> PostFilterResult:
-        """Asked when no node fits; `cycle.rejections` has each node's status."""
-
-
-@dataclass(frozen=True, slots=True)
-class Eviction:
-    """A node that would have room without some of its pods: these by importance, and how many break a budget.
-
-    In `memo` others remember what they make of it: attempt by attempt, mostly the same ones are chosen among.
-    """
-
-    node: str
-    victims: tuple[PodInfo, ...]
-    violations: int = 0
-    memo: dict[str, Any] = field(default_factory=dict, compare=False, repr=False)
-
-
-class PostFilterResult(msgspec.Struct, frozen=True):
-    """A PostFilter's answer. `nominated_node`: a name, "" to clear the nomination, None to leave it as it is.
-
-    To explain a choice of victims: `candidates` are the nodes that it was made among, `ties` those of them that are as
-    good as the one chosen; pods of `cleared` lose their nominations to it.
-    """
-
-    status: Status
-    nominated_node: str | None = None
-    victims: tuple[PodInfo, ...] = ()
-    candidates: tuple[Eviction, ...] = ()
-    ties: tuple[Eviction, ...] = ()
-    cleared: tuple[PodInfo, ...] = ()
+        """Handle a pod that fits on no node. `cycle.rejections` has each node's status."""
 
 
 class PreScorePlugin(Plugin):
-    """Looks at the feasible nodes once before they are scored."""
+    """Runs once per attempt, before scoring."""
 
     @abc.abstractmethod
     def pre_score(self, cycle: Cycle, feasible: NodeView) -> Status | None:
-        """None: go on; SKIP: leave my Score out (it adds nothing); anything else fails the attempt."""
+        """Return None to continue, or SKIP to skip this plugin's Score. Any other status fails the attempt."""
 
-    def pre_score_settled(self, cycle: Cycle) -> bool:
-        """As `pre_filter_settled`: whether the answer is for good, whichever nodes are feasible."""
+    def pre_score_is_constant(self, cycle: Cycle) -> bool:
+        """Like `pre_filter_is_constant`. The result must also be independent of the feasible nodes."""
         return False
 
 
@@ -206,64 +182,61 @@ class ScorePlugin(Plugin):
     """Ranks the feasible nodes."""
 
     depends: ClassVar[Change] = Change.NONE
-    """As for filters: the row-wise dependence of the raw score."""
+    """The node changes that invalidate that node's cached raw score. See `FilterPlugin.depends`."""
 
     per_cycle: ClassVar[bool] = False
-    """True for scores that depend on more than the node's own row: asked for the feasible nodes in each cycle."""
+    """Disables caching, for scores that depend on more than the node's own row. Only feasible nodes are scored."""
 
     normalizes: ClassVar[bool] = False
-    """Whether `normalize` does anything; raw scores of plugins without it must be in 0..100 as they are."""
+    """Whether to call `normalize`. If not, raw scores must be in 0..100."""
 
     by_highest: ClassVar[bool] = False
-    """Of a plugin that normalizes: what becomes of a score follows from it and from the highest of all alone. So scores
-    that are all the same stay so, whichever nodes are feasible."""
+    """Whether a normalized score depends only on its raw score and the highest one, so that uniform scores normalize
+    the same for any feasible nodes.
+    """
 
     bounded: ClassVar[bool] = False
-    """A promise that scores are in 0..100, so that the runtime need not look; the attempt fails where they aren't."""
+    """Skips the check that an in-tree plugin's scores are in 0..100. Out-of-tree plugins are always checked."""
 
     @abc.abstractmethod
     def score(self, cycle: Cycle, nodes: NodeView) -> Scores:
-        """int64, one a row of `nodes`: the score before normalizing. The array is the caller's afterwards."""
+        """Return an int64 raw score for each row of `nodes`. The caller takes ownership of the array."""
 
     def score_at(self, cycle: Cycle, row: int) -> int | None:
-        """What `score` says of one node, where plain numbers are quicker; None where they are not."""
+        """Return the `score` result for one row without array overhead, or None to fall back to `score`."""
         return None
 
     def score_key(self, cycle: Cycle) -> Hashable:
-        """As for filters: all that the raw scores by row depend on of the pod, None for anything."""
+        """Like `FilterPlugin.filter_key`, for raw scores."""
         return None
 
     def normalize(self, cycle: Cycle, scores: Scores) -> Scores:
-        """int64 in 0..100 from the raw scores of all feasible nodes, in the order of `cycle.feasible`.
-
-        Must not change `scores` in place.
-        """
+        """Map raw scores, in the order of `cycle.feasible`, to int64 in 0..100. Must not modify `scores`."""
         return scores
 
     def normalizer(self, cycle: Cycle) -> Callable[[Scores], Scores] | None:
-        """What `normalize` does in this very cycle, to be done again when the cycle is long over, for who explains it.
+        """Return a function that repeats this cycle's `normalize` later, for explanations.
 
-        It holds on to little, and to nothing that changes; of a row-wise plugin it is the same for all pods of a shape.
-        None (the default) if there is no such function: then the
-        normalized scores are kept with the raw ones.
+        It must capture little, and nothing mutable. For a cached plugin it must be the same for all pods of a shape.
+        With None, the default, records store the normalized scores too.
         """
         return None
 
     def epoch(self, cycle: Cycle) -> Hashable:
-        """As for filters: changes when all raw scores must be computed anew."""
+        """Return a value whose change invalidates all cached raw scores."""
         return None
 
-    def epoch_settled(self, cycle: Cycle) -> bool:
-        """As for filters."""
+    def epoch_is_constant(self, cycle: Cycle) -> bool:
+        """Like `FilterPlugin.epoch_is_constant`."""
         return False
 
 
 class ReservePlugin(Plugin):
-    """Takes note of a decision before it is carried out, and takes it back if it fails."""
+    """Reserves resources before binding, and releases them if the attempt fails."""
 
     @abc.abstractmethod
     def reserve(self, cycle: Cycle, node: str) -> Status | None:
-        """None on success; a refusal or error unreserves all plugins and ends the attempt."""
+        """Return None on success. A rejection or error unreserves all plugins and ends the attempt."""
 
     @abc.abstractmethod
     def unreserve(self, cycle: Cycle, node: str) -> None:
@@ -271,28 +244,28 @@ class ReservePlugin(Plugin):
 
 
 class PermitPlugin(Plugin):
-    """Lets a reserved pod go on, turns it down, or makes it wait."""
+    """Allows, rejects or delays the binding of a reserved pod."""
 
     @abc.abstractmethod
     def permit(self, cycle: Cycle, node: str) -> tuple[Status | None, float]:
-        """None or a refusal, or WAIT with how many seconds at most (15 minutes is the upper bound)."""
+        """Return (status, timeout in seconds). The status is None, a rejection, or Wait for at most 15 minutes."""
 
 
 class PreBindPlugin(Plugin):
-    """Work that must be done before a pod is bound, such as binding its volumes.
+    """Prepares a pod for binding, for example by binding its volumes.
 
-    With `parallel`, it may be done at the same time as that of neighbouring plugins which say so, too.
+    Adjacent plugins that set `parallel` run concurrently.
     """
 
     parallel: ClassVar[bool] = False
 
     def pre_bind_pre_flight(self, cycle: Cycle, node: str) -> Status | None:
-        """None: `pre_bind` has work to do; SKIP: it has none."""
+        """Return None if `pre_bind` has work to do, otherwise SKIP."""
         return None
 
     @abc.abstractmethod
     async def pre_bind(self, cycle: Cycle, node: str) -> Status | None:
-        """None on success."""
+        """Prepare the pod, and return None on success."""
 
 
 class BindPlugin(Plugin):
@@ -300,32 +273,35 @@ class BindPlugin(Plugin):
 
     @abc.abstractmethod
     async def bind(self, cycle: Cycle, node: str) -> Status | None:
-        """None on success, SKIP to leave it to the next plugin."""
+        """Return None on success, or SKIP to pass the pod to the next plugin."""
 
     def bind_soon(self, cycle: Cycle, node: str, told: Callable[[bool], None]) -> bool:
-        """Begin to bind the pod with no coroutine that waits for the end of it, which takes less; False if that can't
-        be, or isn't offered. `told` is called later with whether the pod is bound; if not, `bind` is asked."""
+        """Start binding without the overhead of a task. Return False if that is not possible.
+
+        The callback `told` later receives whether the pod is bound. If it is not, `bind` is called.
+        """
         return False
 
 
 class PostBindPlugin(Plugin):
-    """Is told of each bound pod."""
+    """Is notified of each bound pod."""
 
     @abc.abstractmethod
     def post_bind(self, cycle: Cycle, node: str) -> None:
-        """Informational; never fails."""
+        """Handle a successful bind. This cannot fail the attempt."""
 
 
 class EnqueueExtensions(Plugin):
     """Names the events that may help a pod that this plugin rejected."""
 
     hints_see_labels: ClassVar[bool] = True
-    """Whether what the hints say may depend on the labels of the pod that waits. Where they don't, an event is weighed
-    once for all that differ in nothing else, as the pods of an indexed Job."""
+    """Whether an in-tree plugin's hints may read the waiting pod's labels. If not, they run once for all pods that
+    differ only in labels.
+    """
 
     @abc.abstractmethod
     def events_to_register(self) -> Sequence[EventHint]:
-        """All events of interest; an empty list means that none helps."""
+        """Return the events that may requeue a pod. An empty list means that none does."""
 
 
 POINTS: dict[str, type[Plugin]] = {

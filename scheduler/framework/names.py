@@ -1,4 +1,4 @@
-"""The names of all in-tree plugins, as configuration, metrics and messages spell them.
+"""The names of kube-scheduler's plugins, as configuration, metrics and messages spell them.
 
 Source: pkg/scheduler/framework/plugins/names/names.go.
 """

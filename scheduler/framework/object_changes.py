@@ -1,4 +1,4 @@
-"""Waiting for objects to change, for plugins, which know nothing of the event loop."""
+"""Lets plugins wait for object changes without importing asyncio."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ if TYPE_CHECKING:
 
 
 class ObjectChanges:
-    """Wakes those who wait for certain objects of some kinds when one of these has changed.
+    """Wakes tasks that wait for objects of the given kinds to change.
 
-    The objects know of it only while somebody waits, so that a plugin that was replaced leaves nothing behind.
+    It listens only while a task waits, so a replaced plugin leaks no listener.
     """
 
     __slots__ = ("_kinds", "_objects", "_waiting")
@@ -25,7 +25,7 @@ class ObjectChanges:
         self._waiting: dict[asyncio.Event, Container[Name]] = {}
 
     async def wait(self, seconds: float, names: Container[Name]) -> None:
-        """Until an object of one of the names (of whichever kind) changes, `seconds` at most."""
+        """Wait at most `seconds` for a change to an object with one of these names, of any watched kind."""
         event = asyncio.Event()
         if not self._waiting:
             for kind in self._kinds:

@@ -1,7 +1,6 @@
-"""For plugins that would rather look at one node at a time: convenience for a fraction of the speed.
+"""Base classes for plugins that evaluate one node at a time, which is simpler but slower.
 
-Subclass `NodeFilterPlugin` or `NodeScorePlugin` (or both) and answer for a `NodeInfoView`; the rest is done here. Only
-nodes are asked about that all filters before let pass.
+Subclass `NodeFilterPlugin`, `NodeScorePlugin` or both. They are called only for nodes that passed the earlier filters.
 """
 
 from __future__ import annotations
@@ -12,8 +11,9 @@ from typing import TYPE_CHECKING, ClassVar, Final
 
 import numpy as np
 
+from scheduler.concurrency.suspension import checkpoint
 from scheduler.framework.interface import FilterPlugin, ScorePlugin
-from scheduler.framework.status import Code, PluginError, Status, error
+from scheduler.framework.status import Code, PluginError, Status, checked_status, error
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -27,11 +27,12 @@ if TYPE_CHECKING:
 
 log = logging.getLogger(__name__)
 
+
 _STATUSES: Final = "/statuses"
 
 
 class NodeInfoView:
-    """One node as it is now, pods on their way to it included. Amounts: milli-CPU, bytes and counts."""
+    """The current state of one node, including assumed pods. Amounts are milli-CPU, bytes and counts."""
 
     __slots__ = ("_row", "_state", "node")
 
@@ -57,89 +58,96 @@ class NodeInfoView:
 
     @property
     def pods(self) -> list[PodInfo]:
-        """The pods of the node, in the order in which they came."""
+        """The node's pods, in kube-scheduler's order."""
         return self._state.pods.on_node(self.name)
 
     @property
     def allowed_pods(self) -> int:
-        """How many pods the node takes."""
+        """The node's pod limit."""
         return int(self._state.nodes.allowed_pods[self._row])
 
     def allocatable(self, resource: str) -> int:
-        """How much of a resource the node has for pods; 0 if it has none."""
+        """Return the allocatable amount of a resource, or 0 if the node has none."""
+        if resource == "pods":
+            return self.allowed_pods
         index = self._state.nodes.resources.get(resource)
         return 0 if index is None else int(self._state.nodes.allocatable[index, self._row])
 
     def requested(self, resource: str) -> int:
-        """How much of a resource the pods of the node request."""
-        index = self._state.nodes.resources.get(resource)
-        return 0 if index is None else int(self._state.nodes.requested[index, self._row])
+        """Return the sum of the pods' requests for a resource."""
+        if resource == "pods":
+            return int(self._state.nodes.pod_count[self._row])
+        index = self._state.nodes.resource(resource)
+        return int(self._state.nodes.requested[index, self._row])
 
 
 class NodeFilterPlugin(FilterPlugin):
-    """A filter that is asked node by node."""
+    """A filter that is called for each node."""
 
     feasible_only: ClassVar[bool] = True
     per_cycle: ClassVar[bool] = True
-    """Nobody says what such a plugin looks at, so nothing that it says is kept. A class that scores as well gets this
-    attribute from here."""
+    """Per-node results are never cached. A class that also scores inherits this attribute."""
     may_fail: ClassVar[bool] = True
 
     @abc.abstractmethod
     def filter_node(self, cycle: Cycle, node: NodeInfoView) -> Status | None:
-        """None if the pod fits there, else Unschedulable, UnschedulableAndUnresolvable or Error with the reasons.
+        """Return None if the pod fits, otherwise Unschedulable, UnschedulableAndUnresolvable or Error.
 
-        What is raised counts as Error, which ends the attempt.
+        An exception counts as Error, which ends the attempt.
         """
 
     def filter(self, cycle: Cycle, nodes: NodeView) -> Codes | None:
-        """The places of the nodes' statuses in a list kept for the cycle, counted from 1."""
+        """Return each node's 1-based index into this cycle's list of statuses."""
         known: dict[Status, int] = cycle.data.setdefault(self.name + _STATUSES, {})
         codes = np.zeros(len(nodes), np.uint32)
         for position, node in _nodes(cycle, nodes):
-            status = self._ask(cycle, node)
+            status = self._call_filter(cycle, node)
             if status is not None and status.code is not Code.SUCCESS:
                 codes[position] = known.setdefault(status, len(known) + 1)
         return codes if codes.any() else None
 
     def status(self, cycle: Cycle, code: int) -> Status:
-        """The status as the plugin gave it."""
+        """Return the status that `filter_node` gave."""
         statuses: dict[Status, int] = cycle.data[self.name + _STATUSES]
         return list(statuses)[code - 1]
 
-    def _ask(self, cycle: Cycle, node: NodeInfoView) -> Status | None:
+    def _call_filter(self, cycle: Cycle, node: NodeInfoView) -> Status | None:
         try:
-            status = self.filter_node(cycle, node)
-        except PluginError as problem:
-            return error(str(problem))
-        except Exception as problem:
+            status = checked_status(self.filter_node(cycle, node))
+        except PluginError as exc:
+            return error(str(exc))
+        except Exception as exc:
             log.exception("Plugin %s failed for pod %s on node %s", self.name, cycle.pod.key, node.name)
-            return error(f"{type(problem).__name__}: {problem}")
+            return error(f"{type(exc).__name__}: {exc}")
         if status is None or status.rejected or status.code in (Code.SUCCESS, Code.ERROR):
             return status
         return error(f"unexpected status {status.code}: {status.message}")
 
 
 class NodeScorePlugin(ScorePlugin):
-    """A score that is asked for node by node.
+    """A score plugin that is called for each node.
 
-    It must be an integer in 0..100, unless the plugin normalizes: then it overrides `normalizes` and `normalize`.
+    Scores are integers in 0..100, unless the plugin overrides `normalizes` and `normalize`.
     """
 
     per_cycle: ClassVar[bool] = True
 
     @abc.abstractmethod
     def score_node(self, cycle: Cycle, node: NodeInfoView) -> int:
-        """How well the pod would sit there: the more, the better. What is raised ends the attempt."""
+        """Return the node's score; higher is better. An exception ends the attempt."""
 
     def score(self, cycle: Cycle, nodes: NodeView) -> Scores:
-        """The scores of the nodes."""
+        """Collect the results of `score_node`."""
         scores = np.zeros(len(nodes), np.int64)
         try:
             for position, node in _nodes(cycle, nodes):
-                scores[position] = self.score_node(cycle, node)
-        except PluginError as problem:
-            raise PluginError(f'running Score plugins: plugin "{self.name}" failed with: {problem}') from problem
+                score = self.score_node(cycle, node)
+                try:
+                    scores[position] = score  # This truncates a float, which released plugins may rely on.
+                except (TypeError, ValueError, OverflowError):
+                    raise PluginError(f"score_node() returned {score!r:.40}, expected a 64-bit integer") from None
+        except PluginError as exc:
+            raise PluginError(f'running Score plugins: plugin "{self.name}" failed with: {exc}') from exc
         return scores
 
 
@@ -147,4 +155,6 @@ def _nodes(cycle: Cycle, nodes: NodeView) -> Iterator[tuple[int, NodeInfoView]]:
     live = cycle.state.nodes.live
     for position, row in enumerate(nodes.indices.tolist()):
         if live[row]:
+            if cycle.trial is None:  # Binding cycles must not see the hypothetical state of a trial.
+                checkpoint()
             yield position, NodeInfoView(cycle.state, row)

@@ -1,12 +1,7 @@
-"""Finding the plugins of users: installed packages name theirs in the entry-point group `berth.plugins`.
+"""Discovers out-of-tree plugins in the entry-point group `berth.plugins`.
 
-A package's pyproject.toml says
-
-    [project.entry-points."berth.plugins"]
-    LowPrice = "berth_low_price:make"
-
-where `make(args, handle)` is a factory as in `scheduler.framework.handle`, and the name is the one that the
-configuration uses. The package is imported only once a profile enables the plugin.
+An entry such as `LowPrice = "berth_low_price:make"` maps a plugin name to a `handle.Factory` or a `Registration`.
+The package is imported only when a profile enables the plugin.
 """
 
 from __future__ import annotations
@@ -16,11 +11,13 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import msgspec
 
+from scheduler.config.args.registry import ArgsProvider
 from scheduler.framework.interface import Plugin
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
 
+    from scheduler.config.args.base import PluginArgs
     from scheduler.framework.handle import Factory, Handle
 
 GROUP: Final = "berth.plugins"
@@ -29,9 +26,9 @@ T = TypeVar("T")
 
 
 def discover(in_tree: Mapping[str, Factory], found: Iterable[EntryPoint] | None = None) -> dict[str, Factory]:
-    """The plugins in tree and those of installed packages (`found`, or all there are), by name.
+    """Return the in-tree and installed factories by name. `found` replaces the installed entry points.
 
-    Raises ValueError where two plugins have one name.
+    Raises ValueError for a duplicate name.
     """
     factories = dict(in_tree)
     sources: dict[str, EntryPoint] = {}
@@ -44,38 +41,47 @@ def discover(in_tree: Mapping[str, Factory], found: Iterable[EntryPoint] | None 
                 f'plugin "{entry.name}" is there twice, from {_origin(other)} and from {_origin(entry)}; uninstall one'
             )
         sources[entry.name] = entry
-        factories[entry.name] = _factory(entry)
+        factories[entry.name] = _Installed(entry)
     return factories
 
 
 def arguments(args: Any, kind: type[T]) -> T:
-    """The arguments of a plugin as its own type, with that type's defaults where the configuration gives none.
+    """Convert a factory's `args` to `kind`, applying its defaults.
 
-    `args` is what a factory is given. Raises ValueError that names the field; give the type `forbid_unknown_fields`
-    to refuse those.
+    Raises a ValueError that names the invalid field. Set `forbid_unknown_fields` on the type to reject misspelt ones.
     """
     try:
         return msgspec.convert({} if args is None else args, kind)
-    except msgspec.ValidationError as problem:
-        raise ValueError(f"args: {problem}") from problem
+    except msgspec.ValidationError as exc:
+        raise ValueError(f"args: {exc}") from exc
 
 
-def _factory(entry: EntryPoint) -> Factory:
-    def make(args: Any, handle: Handle) -> Plugin:
-        try:
-            factory = entry.load()
-        except (ImportError, AttributeError) as problem:
-            raise ValueError(f"{_origin(entry)} can't be loaded: {problem}") from problem
-        if not callable(factory):
-            raise ValueError(f"{_origin(entry)} is not a function that makes the plugin")
-        plugin = factory(args, handle)
+class _Installed(ArgsProvider):
+    """The factory behind an entry point, which is imported on first use."""
+
+    def __init__(self, entry: EntryPoint) -> None:
+        self._entry = entry
+
+    def args_type(self) -> type[PluginArgs] | None:
+        factory = self._load()
+        return factory.args_type() if isinstance(factory, ArgsProvider) else None
+
+    def __call__(self, args: Any, handle: Handle) -> Plugin:
+        plugin = self._load()(args, handle)
         if not isinstance(plugin, Plugin):
-            raise ValueError(f"{_origin(entry)} made a {type(plugin).__name__}, which is no plugin")
-        if plugin.name != entry.name:
-            raise ValueError(f'{_origin(entry)} made a plugin that calls itself "{plugin.name}"')
+            raise ValueError(f"{_origin(self._entry)} made a {type(plugin).__name__}, which is no plugin")
+        if plugin.name != self._entry.name:
+            raise ValueError(f'{_origin(self._entry)} made a plugin that calls itself "{plugin.name}"')
         return plugin
 
-    return make
+    def _load(self) -> Any:
+        try:
+            factory = self._entry.load()
+        except (ImportError, AttributeError) as exc:
+            raise ValueError(f"{_origin(self._entry)} can't be loaded: {exc}") from exc
+        if not callable(factory):
+            raise ValueError(f"{_origin(self._entry)} is not a function that makes the plugin")
+        return factory
 
 
 def _package(entry: EntryPoint) -> str:

@@ -1,4 +1,4 @@
-"""What a plugin answers: a code and its reasons (k8s.io/kube-scheduler/framework/interface.go, Code and Status)."""
+"""Plugin status codes and reasons (k8s.io/kube-scheduler/framework/interface.go, Code and Status)."""
 
 from __future__ import annotations
 
@@ -48,32 +48,39 @@ class Status(msgspec.Struct, frozen=True):
 
     @property
     def rejected(self) -> bool:
-        """Whether the pod was turned down, as opposed to an error."""
+        """Whether this is a rejection rather than an error."""
         return self.code in (Code.UNSCHEDULABLE, Code.UNSCHEDULABLE_AND_UNRESOLVABLE, Code.PENDING)
 
     def by(self, plugin: str) -> Status:
-        """The same status under the name of the plugin that gave it."""
+        """Return this status attributed to a plugin."""
         return self if self.plugin == plugin else Status(self.code, self.reasons, plugin)
 
 
 SKIP: Final = Status(Code.SKIP)
-"""The plugin has nothing to say about this pod at this point and the next."""
+"""Skips the plugin for this pod, at this extension point and the next."""
 
 
 def unschedulable(*reasons: str) -> Status:
-    """A refusal that preemption may resolve."""
+    """Return a rejection that preemption may resolve."""
     return Status(Code.UNSCHEDULABLE, reasons)
 
 
 def unresolvable(*reasons: str) -> Status:
-    """A refusal that no preemption resolves."""
+    """Return a rejection that preemption cannot resolve."""
     return Status(Code.UNSCHEDULABLE_AND_UNRESOLVABLE, reasons)
 
 
 def error(*reasons: str) -> Status:
-    """A failure of the attempt itself; the pod is tried again after its backoff."""
+    """Return an error. The pod is retried after its backoff."""
     return Status(Code.ERROR, reasons)
 
 
 class PluginError(Exception):
     """Raised by a plugin whose work failed; the attempt ends with a SchedulerError that carries its text."""
+
+
+def checked_status(result: object) -> Status | None:
+    """Return a plugin's result if it is a Status or None. Raises TypeError otherwise."""
+    if result is None or isinstance(result, Status):
+        return result
+    raise TypeError(f"expected a Status or None, got {type(result).__name__}")

@@ -1,38 +1,34 @@
-"""What is noted of one attempt while it goes on, for its record: each step, and scores that are made anew each time."""
+"""Collects an attempt's steps and uncached scores for its decision record."""
 
 from __future__ import annotations
 
 from array import array
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
 
 from scheduler.framework.status import Code
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence
 
-    from scheduler.framework.cycle import Cycle
-    from scheduler.framework.interface import Plugin, ScorePlugin, Scores
-    from scheduler.framework.scoring import PluginScores
+    from scheduler.framework.results import PluginScores, Scores
     from scheduler.framework.status import Status
 
 WAIT_ON_PERMIT = "WaitOnPermit"
 
 
 StepKey: TypeAlias = tuple[str, str, Code, str]
-"""A step but for its time: extension point, plugin where one alone was asked or decided, outcome, what went wrong."""
+"""(extension point, the only or deciding plugin, outcome, error message)."""
 
 
-GivenScores: TypeAlias = "tuple[ScorePlugin, int, Scores, Scores]"
-"""What a plugin gave the feasible nodes that nobody else keeps: the plugin, its weight, the scores before normalizing,
-and as they count."""
+GivenScores: TypeAlias = "tuple[Any, int, Scores, Scores]"
+"""Uncached scores of the feasible nodes: (ScorePlugin, weight, raw scores, weighted scores)."""
 
 
 class Trace:
-    """The steps of one attempt, its binding cycle included.
+    """The steps of one attempt, including its binding cycle.
 
-    `scores` are those of plugins that are asked in each cycle, `given` those of extenders, until the record has taken
-    them. `waits`: the seconds that Permit plugins let the pod wait at most. `ended`: whether nothing more will come;
-    `failure` is then None, or (whether the pod was turned down and this is no error, message).
+    `scores` (uncached plugins) and `given` (extenders) are held until the record copies them. `waits` has the Permit
+    timeouts in seconds. Once `ended`, `failure` is None or (whether it is a rejection rather than an error, message).
     """
 
     __slots__ = ("_keys", "_seconds", "ended", "failure", "given", "scores", "waits")
@@ -47,19 +43,19 @@ class Trace:
         self.waits: Mapping[str, float] = _NO_WAITS
 
     def step(self, point: str, seconds: float, code: Code = Code.SUCCESS, plugin: str = "", error: str = "") -> None:
-        """A step was taken."""
+        """Append a step."""
         if isinstance(self._keys, list):
             self._keys.append((point, plugin, code, error))
             self._seconds.append(seconds)
 
     def begin_with(self, steps: Sequence[tuple[str, Code, float]]) -> None:
-        """Steps (point, code, seconds) that came before all others."""
+        """Prepend steps given as (point, code, seconds)."""
         if isinstance(self._keys, list) and isinstance(self._seconds, list):
             self._keys[:0] = [(point, "", code, "") for point, code, _ in steps]
             self._seconds[:0] = [seconds for _, _, seconds in steps]
 
     def forget_scores(self) -> None:
-        """The record has taken the scores."""
+        """Release the scores after the record has copied them."""
         self.scores = []
         self.given = []
 
@@ -68,7 +64,7 @@ class Trace:
         return zip(self._keys, self._seconds, strict=True)
 
     def end(self, failure: tuple[bool, str] | None = None) -> None:
-        """Nothing more comes. The steps are kept in little memory from now on: most attempts take the same ones."""
+        """Finish the trace and compact it. Most attempts share one sequence of steps."""
         if self.ended:
             return
         self.ended = True
@@ -84,12 +80,23 @@ class Trace:
 
 _NO_WAITS: dict[str, float] = {}
 _SEQUENCES: dict[tuple[StepKey, ...], tuple[StepKey, ...]] = {}
-"""Sequences of steps that led to a bound pod, by themselves."""
+"""Interned step sequences of successful attempts."""
 _MOST = 256
 
 
-def note(cycle: Cycle, point: str, plugins: Sequence[Plugin], status: Status | None, seconds: float) -> None:
-    """The plugins of a point were asked, if there are any; `status` is what came of it, None for success."""
+class Named(Protocol):
+    """A plugin, as traces and metrics see it."""
+
+    @property
+    def name(self) -> str: ...
+
+
+class _Traced(Protocol):
+    trace: Trace | None
+
+
+def note(cycle: _Traced, point: str, plugins: Sequence[Named], status: Status | None, seconds: float) -> None:
+    """Trace an extension point if it has plugins. `status` is None for success."""
     trace = cycle.trace
     if trace is None or not plugins:
         return

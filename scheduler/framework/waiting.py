@@ -14,59 +14,59 @@ if TYPE_CHECKING:
     from scheduler.cache.pods import PodInfo
 
 LONGEST_WAIT: Final = 15 * 60.0
-"""Seconds after which a pod is turned down whatever its plugins asked for."""
+"""The maximum Permit timeout, in seconds."""
 
 
 class WaitingPod:
-    """A pod that one or more Permit plugins make wait, each for some seconds at most, from now on."""
+    """A pod that waits for one or more Permit plugins. Their timeouts start on creation."""
 
     def __init__(self, pod: PodInfo, waits: Mapping[str, float]) -> None:
         self.pod = pod
         loop = asyncio.get_running_loop()
-        self._answer: asyncio.Future[Status | None] = loop.create_future()
+        self._result: asyncio.Future[Status | None] = loop.create_future()
         self._timers = {plugin: self._timer(loop, plugin, seconds) for plugin, seconds in waits.items()}
 
     @property
     def pending_plugins(self) -> list[str]:
-        """The plugins that have not let the pod go on yet."""
+        """The plugins that have not allowed the pod yet."""
         return list(self._timers)
 
     def allow(self, plugin: str) -> None:
-        """A plugin lets the pod go on; the last one sets it free."""
+        """Record a plugin's approval. The last approval releases the pod."""
         timer = self._timers.pop(plugin, None)
         if timer is not None:
             timer.cancel()
-        if not self._timers and not self._answer.done():
-            self._answer.set_result(None)
+        if not self._timers and not self._result.done():
+            self._result.set_result(None)
 
     def reject(self, plugin: str, message: str) -> bool:
-        """A plugin turns the pod down; False if its fate was decided before."""
+        """Reject the pod. Return False if it was already allowed or rejected."""
         self.stop()
-        if self._answer.done():
+        if self._result.done():
             return False
-        self._answer.set_result(unschedulable(message).by(plugin))
+        self._result.set_result(unschedulable(message).by(plugin))
         return True
 
     def preempt(self, plugin: str, message: str) -> bool:
-        """Turn the pod down to make room for another one; False if its fate was decided before.
+        """Fail the pod to make room for another. Return False if it was already allowed or rejected.
 
-        It is tried again after its backoff, as after an error.
+        It is retried after its backoff, as after an error.
         """
         self.stop()
-        if self._answer.done():
+        if self._result.done():
             return False
-        self._answer.set_result(error(f"waiting on permit for pod: {message}").by(plugin))
+        self._result.set_result(error(f"waiting on permit for pod: {message}").by(plugin))
         return True
 
     async def wait(self) -> Status | None:
-        """Until all plugins let the pod go on (None), or one turns it down or has waited long enough."""
+        """Return None once all plugins allow the pod, or the status of a rejection or timeout."""
         try:
-            return await asyncio.shield(self._answer)
+            return await asyncio.shield(self._result)
         finally:
             self.stop()
 
     def stop(self) -> None:
-        """Let no time run out any more."""
+        """Cancel the timeouts."""
         for timer in self._timers.values():
             timer.cancel()
 
@@ -94,14 +94,14 @@ class WaitingPods:
         return self._pods.get(uid)
 
     def add(self, pod: WaitingPod) -> None:
-        """Let plugins find the pod."""
+        """Register a waiting pod."""
         self._pods[pod.pod.uid] = pod
 
     def remove(self, uid: str) -> None:
-        """The pod waits no more."""
+        """Unregister a pod, if present."""
         self._pods.pop(uid, None)
 
     def reject(self, uid: str) -> bool:
-        """Turn a waiting pod down that is going away; False if there is none, or it waits no more."""
+        """Reject a pod that is being deleted. Return False if it is not waiting."""
         pod = self._pods.get(uid)
         return pod is not None and pod.reject("", "removed")

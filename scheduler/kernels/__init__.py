@@ -1,5 +1,5 @@
-"""Loops over the rows of nodes that are compiled, each with a twin in NumPy or plain Python that comes to the same.
+"""Compiled loops over node rows, each with an equivalent fallback in NumPy or plain Python.
 
-What is asked of NumPy for a hundred rows takes as long as for one: some fifty calls a decision, whose code is in no
-cache any more when the next pod comes.
+A NumPy call costs about the same for one row as for a hundred. A decision would need about fifty such calls, whose code
+has left the CPU caches by the time the next pod arrives.
 """

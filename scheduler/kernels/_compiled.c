@@ -1,8 +1,8 @@
-/* Loops over the rows of nodes, and over buckets; _compiled.pyi says what each takes and gives.
+/* Compiled loops over node rows and histogram buckets. _compiled.pyi has the signatures.
  *
- * Each has a twin that comes to the very same, which is asked where the loop can not tell. Amounts are exact below
- * 2**53: up to there nothing overflows, and a quotient of doubles, truncated, is that of the integers. Floats come out as
- * those of NumPy do only if nothing is fused or reordered: no -ffast-math, and -ffp-contract=off.
+ * Each has a Python fallback with identical results, which also handles unsupported input. Amounts are exact below
+ * 2**53: nothing overflows there, and truncated division of doubles equals integer division. Floating-point results
+ * match NumPy's only if no operation is fused or reordered: no -ffast-math, and -ffp-contract=off.
  */
 #define PY_SSIZE_T_CLEAN
 #include <Python.h>
@@ -10,8 +10,8 @@
 #define NPY_NO_DEPRECATED_API NPY_2_0_API_VERSION
 #include <numpy/arrayobject.h>
 
-#define MOST_RESOURCES 8
-#define EXACT (INT64_C(1) << 53)
+#define MAX_RESOURCES 8
+#define EXACT_LIMIT (INT64_C(1) << 53)
 #define MAX_NODE_SCORE 100
 
 enum kind { LEAST, MOST, BALANCE, ROOM };
@@ -23,9 +23,9 @@ typedef struct {
     enum kind kind;
     int count;
     int nonzero;
-    npy_intp index[MOST_RESOURCES];
-    npy_int64 amount[MOST_RESOURCES];
-    npy_int64 weight[MOST_RESOURCES];
+    npy_intp index[MAX_RESOURCES];
+    npy_int64 amount[MAX_RESOURCES];
+    npy_int64 weight[MAX_RESOURCES];
 } Formula;
 
 typedef struct {
@@ -33,51 +33,51 @@ typedef struct {
     npy_intp resources, capacity;
 } Columns;
 
+/* PyArray_ISCARRAY_RO means contiguous, aligned and in native byte order. */
 static int
 is_vector(PyObject *object, int type)
 {
     return PyArray_Check(object) && PyArray_TYPE((PyArrayObject *)object) == type &&
-           PyArray_NDIM((PyArrayObject *)object) == 1 && PyArray_IS_C_CONTIGUOUS((PyArrayObject *)object) &&
-           PyArray_ISALIGNED((PyArrayObject *)object);
+           PyArray_NDIM((PyArrayObject *)object) == 1 && PyArray_ISCARRAY_RO((PyArrayObject *)object);
 }
 
 static int
 parse_columns(PyObject *object, Columns *columns)
 {
     if (!PyTuple_Check(object) || PyTuple_GET_SIZE(object) != 5)
-        goto wrong;
+        goto invalid;
     for (int i = 0; i < 5; i++) {
         PyArrayObject *array = (PyArrayObject *)PyTuple_GET_ITEM(object, i);
         int dimensions = i < 3 ? 2 : 1;
         if (!PyArray_Check((PyObject *)array) || PyArray_TYPE(array) != NPY_INT64 ||
-            PyArray_NDIM(array) != dimensions || !PyArray_IS_C_CONTIGUOUS(array))
-            goto wrong;
+            PyArray_NDIM(array) != dimensions || !PyArray_ISCARRAY_RO(array))
+            goto invalid;
         npy_intp length = PyArray_DIM(array, dimensions - 1);
         if (i == 0) {
             columns->capacity = length;
             columns->resources = PyArray_DIM(array, 0);
         }
         else if (length != columns->capacity)
-            goto wrong;
+            goto invalid;
         const npy_int64 *data = PyArray_DATA(array);
         switch (i) {
         case 0: columns->allocatable = data; break;
         case 1:
             columns->requested = data;
             if (PyArray_DIM(array, 0) != columns->resources)
-                goto wrong;
+                goto invalid;
             break;
         case 2:
             columns->nonzero = data;
             if (PyArray_DIM(array, 0) != 2)
-                goto wrong;
+                goto invalid;
             break;
         case 3: columns->allowed = data; break;
         default: columns->pods = data;
         }
     }
     return 0;
-wrong:
+invalid:
     PyErr_SetString(PyExc_TypeError,
                     "columns must be five int64 arrays: allocatable, requested, nonzero, allowed pods, pods");
     return -1;
@@ -90,7 +90,7 @@ wrapped_difference(npy_int64 left, npy_int64 right)
 }
 
 static inline double
-share_in_use(npy_int64 requested, npy_int64 allocatable)
+utilization(npy_int64 requested, npy_int64 allocatable)
 {
     double share = (double)requested / (double)allocatable;
     return share < 1.0 ? share : 1.0;
@@ -99,13 +99,13 @@ share_in_use(npy_int64 requested, npy_int64 allocatable)
 static inline npy_int64
 balance(const npy_int64 *requested, const npy_int64 *allocatable)
 {
-    double distance = share_in_use(requested[0], allocatable[0]) - share_in_use(requested[1], allocatable[1]);
+    double distance = utilization(requested[0], allocatable[0]) - utilization(requested[1], allocatable[1]);
     if (distance < 0)
         distance = -distance;
     return (npy_int64)((1.0 - distance / 2) * MAX_NODE_SCORE);
 }
 
-/* What is requested of a resource, by row. */
+/* Returns the requested amounts of a resource, by row. */
 static const npy_int64 *
 requested_of(const Formula *formula, const Columns *columns, int resource)
 {
@@ -120,7 +120,7 @@ allocatable_of(const Formula *formula, const Columns *columns, int resource)
 }
 
 static int
-fits(const Formula *formula, const Columns *columns)
+check_resources(const Formula *formula, const Columns *columns)
 {
     for (int i = 0; i < formula->count; i++)
         if (formula->index[i] >= columns->resources) {
@@ -131,7 +131,7 @@ fits(const Formula *formula, const Columns *columns)
 }
 
 static int
-row_in(npy_intp row, npy_intp length)
+check_row(npy_intp row, npy_intp length)
 {
     if (row >= 0 && row < length)
         return 1;
@@ -140,27 +140,28 @@ row_in(npy_intp row, npy_intp length)
 }
 
 static int
-are_in(const npy_intp *rows, npy_intp count, npy_intp length)
+check_rows(const npy_intp *rows, npy_intp count, npy_intp length)
 {
     int outside = 0;
     for (npy_intp i = 0; i < count; i++)
-        outside |= (size_t)rows[i] >= (size_t)length; /* those below 0 as well */
+        outside |= (size_t)rows[i] >= (size_t)length; /* also catches negative rows */
     for (npy_intp i = 0; outside && i < count; i++)
-        if (!row_in(rows[i], length))
+        if (!check_row(rows[i], length))
             return 0;
     return 1;
 }
 
-/* Many rows at once, for the compiler to take several at a time: no branches but on what is the same for all rows. */
+/* These loops branch only on loop-invariant values, so that the compiler can vectorize them. */
 
 #define ROW(i) (rows ? rows[i] : (i))
 #define FOR_EACH_ROW for (npy_intp i = 0; i < length; i++)
 
-/* All bits of what has to be exact, so that one look tells: below zero they are all set at the top. */
+/* Returns the bitwise OR of all amounts, so that one comparison checks their range. Negative ones set the top bit. */
 static npy_uint64
-bits_of(const Formula *formula, const Columns *columns, const npy_intp *rows, npy_intp length, npy_uint64 *capacities)
+combined_bits(
+    const Formula *formula, const Columns *columns, const npy_intp *rows, npy_intp length, npy_uint64 *capacities)
 {
-    npy_uint64 bits = 0, has = 0;
+    npy_uint64 bits = 0, capacity = 0;
     for (int k = 0; k < formula->count; k++) {
         const npy_int64 *requested = requested_of(formula, columns, k);
         const npy_int64 *allocatable = allocatable_of(formula, columns, k);
@@ -169,15 +170,15 @@ bits_of(const Formula *formula, const Columns *columns, const npy_intp *rows, np
         {
             npy_uint64 before = (npy_uint64)requested[ROW(i)];
             bits |= before | (before + amount);
-            has |= (npy_uint64)allocatable[ROW(i)];
+            capacity |= (npy_uint64)allocatable[ROW(i)];
         }
     }
-    *capacities = has;
-    return bits | has;
+    *capacities = capacity;
+    return bits | capacity;
 }
 
 static void
-find_codes(
+fit_codes(
     const Formula *formula, const Columns *columns, const npy_intp *rows, npy_intp length, npy_uint8 *codes)
 {
     FOR_EACH_ROW codes[i] = columns->pods[ROW(i)] >= columns->allowed[ROW(i)];
@@ -187,16 +188,16 @@ find_codes(
         npy_int64 amount = formula->amount[k];
         FOR_EACH_ROW
         {
-            npy_int64 there = allocatable[ROW(i)];
-            int is_short = wrapped_difference(there, requested[ROW(i)]) < amount;
-            codes[i] |= (npy_uint8)((is_short << (2 + k)) | ((is_short & (there < amount)) << 1));
+            npy_int64 capacity = allocatable[ROW(i)];
+            int is_short = wrapped_difference(capacity, requested[ROW(i)]) < amount;
+            codes[i] |= (npy_uint8)((is_short << (2 + k)) | ((is_short & (capacity < amount)) << 1));
         }
     }
 }
 
-/* `is_small` tells that a hundred times of each capacity is exact; `weights` is room for a number a row. */
+/* `is_small` means that 100 times each capacity is exact. `weights` is scratch space with one entry per row. */
 static void
-find_means(
+mean_scores(
     const Formula *formula, const Columns *columns, const npy_intp *rows, npy_intp length, int is_small,
     npy_int64 *scores, npy_int64 *weights)
 {
@@ -208,48 +209,48 @@ find_means(
         int least = formula->kind == LEAST;
         FOR_EACH_ROW
         {
-            npy_int64 has = allocatable[ROW(i)], wanted = requested[ROW(i)] + amount;
-            npy_int64 used = wanted < has ? wanted : has, part = least ? has - used : used;
-            npy_int64 percents = part * MAX_NODE_SCORE, whole = has ? has : 1;
-            npy_int64 share = is_small ? (npy_int64)((double)percents / (double)whole) : percents / whole;
+            npy_int64 capacity = allocatable[ROW(i)], wanted = requested[ROW(i)] + amount;
+            npy_int64 used = wanted < capacity ? wanted : capacity, part = least ? capacity - used : used;
+            npy_int64 percents = part * MAX_NODE_SCORE, divisor = capacity ? capacity : 1;
+            npy_int64 share = is_small ? (npy_int64)((double)percents / (double)divisor) : percents / divisor;
             scores[i] += share * weight;
-            weights[i] += has ? weight : 0;
+            weights[i] += capacity ? weight : 0;
         }
     }
     FOR_EACH_ROW scores[i] = (npy_int64)((double)scores[i] / (double)(weights[i] ? weights[i] : 1));
 }
 
 static void
-find_balances(
+balance_scores(
     const Formula *formula, const Columns *columns, const npy_intp *rows, npy_intp length, npy_int64 *scores)
 {
     const npy_int64 *requested[2] = {requested_of(formula, columns, 0), requested_of(formula, columns, 1)};
     const npy_int64 *allocatable[2] = {allocatable_of(formula, columns, 0), allocatable_of(formula, columns, 1)};
     FOR_EACH_ROW
     {
-        npy_int64 has[2] = {allocatable[0][ROW(i)], allocatable[1][ROW(i)]};
+        npy_int64 capacity[2] = {allocatable[0][ROW(i)], allocatable[1][ROW(i)]};
         npy_int64 before[2] = {requested[0][ROW(i)], requested[1][ROW(i)]};
         npy_int64 wanted[2] = {before[0] + formula->amount[0], before[1] + formula->amount[1]};
-        npy_int64 whole[2] = {has[0] ? has[0] : 1, has[1] ? has[1] : 1};
-        npy_int64 change = balance(wanted, whole) - balance(before, whole); /* both are 50 to 100 */
+        npy_int64 divisor[2] = {capacity[0] ? capacity[0] : 1, capacity[1] ? capacity[1] : 1};
+        npy_int64 change = balance(wanted, divisor) - balance(before, divisor); /* both are 50 to 100 */
         int half = MAX_NODE_SCORE / 2;
-        scores[i] = half + (half + (has[0] && has[1] ? change : 0)) / 2;
+        scores[i] = half + (half + (capacity[0] && capacity[1] ? change : 0)) / 2;
     }
 }
 
-/* The values of these rows, or of the first ones: 1 if all is well, 0 if a number is not exact, -1 for an error. */
+/* Computes the values of `rows`, or of the first rows if NULL. Returns 1 on success, 0 if inexact, -1 on error. */
 static int
-reckon(const Formula *formula, const Columns *columns, const npy_intp *rows, npy_intp length, void *values)
+compute(const Formula *formula, const Columns *columns, const npy_intp *rows, npy_intp length, void *values)
 {
     if (formula->kind == ROOM) {
-        find_codes(formula, columns, rows, length, values);
+        fit_codes(formula, columns, rows, length, values);
         return 1;
     }
     npy_uint64 capacities;
-    if (bits_of(formula, columns, rows, length, &capacities) >= (npy_uint64)EXACT)
+    if (combined_bits(formula, columns, rows, length, &capacities) >= (npy_uint64)EXACT_LIMIT)
         return 0;
     if (formula->kind == BALANCE) {
-        find_balances(formula, columns, rows, length, values);
+        balance_scores(formula, columns, rows, length, values);
         return 1;
     }
     npy_int64 one, *weights = length == 1 ? &one : PyMem_New(npy_int64, length);
@@ -257,7 +258,7 @@ reckon(const Formula *formula, const Columns *columns, const npy_intp *rows, npy
         PyErr_NoMemory();
         return -1;
     }
-    find_means(formula, columns, rows, length, capacities < (npy_uint64)EXACT / MAX_NODE_SCORE, values, weights);
+    mean_scores(formula, columns, rows, length, capacities < (npy_uint64)EXACT_LIMIT / MAX_NODE_SCORE, values, weights);
     if (weights != &one)
         PyMem_Free(weights);
     return 1;
@@ -270,7 +271,7 @@ parse_call(const Formula *formula, PyObject *const *args, Py_ssize_t count, Colu
         PyErr_SetString(PyExc_TypeError, usage);
         return 0;
     }
-    return parse_columns(args[0], columns) == 0 && fits(formula, columns);
+    return parse_columns(args[0], columns) == 0 && check_resources(formula, columns);
 }
 
 static PyObject *
@@ -281,12 +282,12 @@ formula_at(PyObject *self, PyObject *const *args, Py_ssize_t count)
     if (!parse_call(formula, args, count, &columns, "at() takes the columns and a row"))
         return NULL;
     npy_intp row = PyLong_AsSsize_t(args[1]);
-    if ((row == -1 && PyErr_Occurred()) || !row_in(row, columns.capacity))
+    if ((row == -1 && PyErr_Occurred()) || !check_row(row, columns.capacity))
         return NULL;
     npy_int64 score;
     npy_uint8 code;
     int is_room = formula->kind == ROOM;
-    int done = reckon(formula, &columns, &row, 1, is_room ? (void *)&code : (void *)&score);
+    int done = compute(formula, &columns, &row, 1, is_room ? (void *)&code : (void *)&score);
     if (done < 0)
         return NULL;
     if (!done)
@@ -301,25 +302,25 @@ formula_of(PyObject *self, PyObject *const *args, Py_ssize_t count)
     Columns columns;
     const npy_intp *rows = NULL;
     npy_intp length;
-    if (!parse_call(formula, args, count, &columns, "of() takes the columns, and rows or how many of the first ones"))
+    if (!parse_call(formula, args, count, &columns, "of() takes the columns, and rows or a row count"))
         return NULL;
     if (is_vector(args[1], NPY_INTP)) {
         rows = PyArray_DATA((PyArrayObject *)args[1]);
         length = PyArray_DIM((PyArrayObject *)args[1], 0);
-        if (!are_in(rows, length, columns.capacity))
+        if (!check_rows(rows, length, columns.capacity))
             return NULL;
     }
     else {
         length = PyLong_AsSsize_t(args[1]);
         if (length == -1 && PyErr_Occurred())
             return NULL;
-        if (length && !row_in(length - 1, columns.capacity))
+        if (length && !check_row(length < 0 ? length : length - 1, columns.capacity))
             return NULL;
     }
     PyObject *result = PyArray_SimpleNew(1, &length, formula->kind == ROOM ? NPY_UINT8 : NPY_INT64);
     if (result == NULL)
         return NULL;
-    int done = reckon(formula, &columns, rows, length, PyArray_DATA((PyArrayObject *)result));
+    int done = compute(formula, &columns, rows, length, PyArray_DATA((PyArrayObject *)result));
     if (done > 0)
         return result;
     Py_DECREF(result);
@@ -329,13 +330,13 @@ formula_of(PyObject *self, PyObject *const *args, Py_ssize_t count)
 }
 
 static int
-numbers(PyObject *sequence, npy_int64 *into, const char *name)
+parse_integers(PyObject *sequence, npy_int64 *into, const char *name)
 {
     PyObject *fast = PySequence_Fast(sequence, "a sequence of numbers is needed");
     if (fast == NULL)
         return -1;
     Py_ssize_t count = PySequence_Fast_GET_SIZE(fast);
-    if (count > MOST_RESOURCES) {
+    if (count > MAX_RESOURCES) {
         PyErr_Format(PyExc_ValueError, "too many %s", name);
         count = -1;
     }
@@ -365,21 +366,21 @@ formula_new(PyTypeObject *type, PyObject *args, PyObject *keywords)
     Formula *formula = (Formula *)type->tp_alloc(type, 0);
     if (formula == NULL)
         return NULL;
-    npy_int64 index[MOST_RESOURCES];
+    npy_int64 index[MAX_RESOURCES];
     formula->kind = (enum kind)found;
-    formula->nonzero = nonzero && found != ROOM; /* room is for what is really requested */
-    formula->count = numbers(indices, index, "resources");
-    int several = formula->count;
-    if (several < 0 || numbers(amounts, formula->amount, "amounts") != several ||
-        numbers(weights, formula->weight, "weights") != several || (found == BALANCE && several != 2) ||
-        (found == ROOM && several > 6)) {
+    formula->nonzero = nonzero && found != ROOM; /* the fit check uses actual requests */
+    formula->count = parse_integers(indices, index, "resources");
+    int n_resources = formula->count;
+    if (n_resources < 0 || parse_integers(amounts, formula->amount, "amounts") != n_resources ||
+        parse_integers(weights, formula->weight, "weights") != n_resources || (found == BALANCE && n_resources != 2) ||
+        (found == ROOM && n_resources > 6)) {
         if (!PyErr_Occurred())
-            PyErr_SetString(PyExc_ValueError, "the formula is not for so many resources, amounts or weights");
+            PyErr_SetString(PyExc_ValueError, "unsupported number of resources, amounts or weights");
         Py_DECREF(formula);
         return NULL;
     }
-    for (int i = 0; i < several; i++) {
-        if (index[i] < 0 || formula->weight[i] < 0 || formula->weight[i] > EXACT / 1000000) {
+    for (int i = 0; i < n_resources; i++) {
+        if (index[i] < 0 || formula->weight[i] < 0 || formula->weight[i] > EXACT_LIMIT / 1000000) {
             PyErr_SetString(PyExc_ValueError, "an index or a weight is out of range");
             Py_DECREF(formula);
             return NULL;
@@ -422,8 +423,8 @@ typedef struct {
     PyObject *bounds;
     double sum;
     Py_ssize_t buckets;
-    double *limits; /* one less than there are buckets */
-    long long *counts;
+    double *limits; /* buckets - 1 entries */
+    unsigned long long *counts; /* unsigned, so that overflow is defined */
 } Histogram;
 
 static PyObject *
@@ -484,7 +485,7 @@ histogram_observe(PyObject *self, PyObject *const *args, Py_ssize_t count)
         else
             end = middle;
     }
-    histogram->counts[first] += times;
+    histogram->counts[first] += (unsigned long long)times;
     histogram->sum += value * (double)times;
     Py_RETURN_NONE;
 }
@@ -496,7 +497,7 @@ histogram_counts(PyObject *self, void *closure)
     Histogram *histogram = (Histogram *)self;
     PyObject *counts = PyList_New(histogram->buckets);
     for (Py_ssize_t i = 0; counts && i < histogram->buckets; i++) {
-        PyObject *number = PyLong_FromLongLong(histogram->counts[i]);
+        PyObject *number = PyLong_FromLongLong((long long)histogram->counts[i]);
         if (number == NULL)
             Py_CLEAR(counts);
         else
@@ -509,10 +510,10 @@ static PyObject *
 histogram_count(PyObject *self, void *closure)
 {
     (void)closure;
-    long long all = 0;
+    unsigned long long all = 0;
     for (Py_ssize_t i = 0; i < ((Histogram *)self)->buckets; i++)
         all += ((Histogram *)self)->counts[i];
-    return PyLong_FromLongLong(all);
+    return PyLong_FromLongLong((long long)all);
 }
 
 static PyMethodDef histogram_methods[] = {
@@ -545,7 +546,7 @@ static PyType_Spec histogram_spec = {
     .slots = histogram_slots,
 };
 
-/* Copies what the rows hold, and tells whether it is the part. */
+/* Copies vector[rows] to `into` and returns whether it equals `part`. */
 #define GATHER(name, type)                                                                                            \
     static int name(const type *vector, const npy_intp *rows, const type *part, npy_intp length, type *into)         \
     {                                                                                                                 \
@@ -571,17 +572,17 @@ known(PyObject *module, PyObject *const *args, Py_ssize_t count)
     int type = is_vector(args[0], NPY_INT64) ? NPY_INT64 : NPY_UINT8;
     if (!is_vector(args[0], type) || !is_vector(args[1], NPY_INTP) || !is_vector(args[2], type))
         Py_RETURN_FALSE;
-    npy_intp length = PyArray_DIM((PyArrayObject *)args[0], 0), some = PyArray_DIM((PyArrayObject *)args[1], 0);
-    if (PyArray_DIM((PyArrayObject *)args[2], 0) != some)
+    npy_intp length = PyArray_DIM((PyArrayObject *)args[0], 0), n_rows = PyArray_DIM((PyArrayObject *)args[1], 0);
+    if (PyArray_DIM((PyArrayObject *)args[2], 0) != n_rows)
         Py_RETURN_FALSE;
     const npy_intp *rows = PyArray_DATA((PyArrayObject *)args[1]);
-    PyObject *found = are_in(rows, some, length) ? PyArray_SimpleNew(1, &some, type) : NULL;
+    PyObject *found = check_rows(rows, n_rows, length) ? PyArray_SimpleNew(1, &n_rows, type) : NULL;
     if (found == NULL)
         return NULL;
     const void *vector = PyArray_DATA((PyArrayObject *)args[0]), *part = PyArray_DATA((PyArrayObject *)args[2]);
     void *into = PyArray_DATA((PyArrayObject *)found);
-    int same = type == NPY_INT64 ? gather_wide(vector, rows, part, some, into)
-                                 : gather_bytes(vector, rows, part, some, into);
+    int same = type == NPY_INT64 ? gather_wide(vector, rows, part, n_rows, into)
+                                 : gather_bytes(vector, rows, part, n_rows, into);
     if (same) {
         Py_DECREF(found);
         Py_RETURN_NONE;
@@ -598,14 +599,14 @@ add_up(PyObject *module, PyObject *const *args, Py_ssize_t count)
         PyErr_SetString(PyExc_TypeError, "add_up() takes a sum, rows, and lists of vectors and of their weights");
         return NULL;
     }
-    npy_uint64 *total = PyArray_DATA((PyArrayObject *)args[0]); /* which may overflow, as NumPy's may */
+    npy_uint64 *total = PyArray_DATA((PyArrayObject *)args[0]); /* wraps on overflow, as in NumPy */
     npy_intp length = PyArray_DIM((PyArrayObject *)args[0], 0), shortest = length;
     for (Py_ssize_t k = 0; k < PyList_GET_SIZE(args[2]); k++) {
         PyObject *vector = PyList_GET_ITEM(args[2], k);
         if (!is_vector(vector, NPY_INT64))
             Py_RETURN_FALSE;
-        npy_intp there = PyArray_DIM((PyArrayObject *)vector, 0);
-        shortest = there < shortest ? there : shortest;
+        npy_intp size = PyArray_DIM((PyArrayObject *)vector, 0);
+        shortest = size < shortest ? size : shortest;
         if (PyLong_AsLongLong(PyList_GET_ITEM(args[3], k)) == -1 && PyErr_Occurred())
             return NULL;
     }
@@ -613,10 +614,10 @@ add_up(PyObject *module, PyObject *const *args, Py_ssize_t count)
     if (args[1] != Py_None) {
         rows = PyArray_DATA((PyArrayObject *)args[1]);
         length = PyArray_DIM((PyArrayObject *)args[1], 0);
-        if (!are_in(rows, length, shortest))
+        if (!check_rows(rows, length, shortest))
             return NULL;
     }
-    else if (length && !row_in(length - 1, shortest))
+    else if (length && !check_row(length - 1, shortest))
         return NULL;
     for (Py_ssize_t k = 0; k < PyList_GET_SIZE(args[2]); k++) {
         const npy_int64 *scores = PyArray_DATA((PyArrayObject *)PyList_GET_ITEM(args[2], k));
@@ -639,14 +640,14 @@ leaders(PyObject *module, PyObject *const *args, Py_ssize_t count)
     }
     const npy_int64 *totals = PyArray_DATA((PyArrayObject *)args[0]);
     const npy_intp *rows = PyArray_DATA((PyArrayObject *)args[1]);
-    npy_intp length = PyArray_DIM((PyArrayObject *)args[0], 0), some = PyArray_DIM((PyArrayObject *)args[1], 0);
-    if (!are_in(rows, some, length))
+    npy_intp length = PyArray_DIM((PyArrayObject *)args[0], 0), n_rows = PyArray_DIM((PyArrayObject *)args[1], 0);
+    if (!check_rows(rows, n_rows, length))
         return NULL;
     npy_int64 top = NPY_MIN_INT64;
-    for (npy_intp i = 0; i < some; i++)
+    for (npy_intp i = 0; i < n_rows; i++)
         top = totals[rows[i]] > top ? totals[rows[i]] : top;
     npy_intp tied = 0;
-    for (npy_intp i = 0; i < some; i++)
+    for (npy_intp i = 0; i < n_rows; i++)
         tied += totals[rows[i]] == top;
     PyObject *found = PyArray_SimpleNew(1, &tied, NPY_INTP);
     if (found == NULL)
@@ -692,7 +693,7 @@ distinct(PyObject *module, PyObject *const *args, Py_ssize_t count)
         if ((value == -1 || row == -1) && PyErr_Occurred())
             goto failed;
         if (row < 0) {
-            row_in(row, 0);
+            check_row(row, 0);
             goto failed;
         }
         if (!(value & mask))
@@ -706,7 +707,7 @@ distinct(PyObject *module, PyObject *const *args, Py_ssize_t count)
         }
     }
     PyMem_Free(seen);
-    PyArray_DIMS((PyArrayObject *)result)[0] = found; /* what is beyond goes with the array */
+    PyArray_DIMS((PyArrayObject *)result)[0] = found; /* the unused tail is freed with the array */
     return result;
 failed:
     PyMem_Free(seen);
@@ -754,7 +755,7 @@ static PyMethodDef functions[] = {
 };
 
 static int
-prepare(PyObject *module)
+exec_module(PyObject *module)
 {
     import_array1(-1);
     PyType_Spec *specs[] = {&formula_spec, &histogram_spec};
@@ -771,7 +772,7 @@ prepare(PyObject *module)
 }
 
 static PyModuleDef_Slot slots[] = {
-    {Py_mod_exec, prepare},
+    {Py_mod_exec, exec_module},
     {0, NULL},
 };
 

@@ -1,4 +1,4 @@
-# What `_compiled.c` has. Arrays of another type or form than asked for raise TypeError, rows beyond them IndexError.
+# Type stubs for `_compiled.c`. A wrong array type or shape raises TypeError; a row out of range raises IndexError.
 
 from collections.abc import Sequence
 from typing import Any, Literal, TypeAlias
@@ -13,8 +13,7 @@ Rows: TypeAlias = npt.NDArray[np.intp]
 # Allocatable and requested, int64[R, n]; nonzero, int64[2, n]; allowed pods and pods, int64[n].
 Columns: TypeAlias = tuple[Int64s, Int64s, Int64s, Int64s, Int64s]
 
-# What follows for a node from amounts: see `formula.py`. Raises ValueError and OverflowError for what it can not be
-# made for.
+# Computes a node's score or fit code: see `formula.py`. Unsupported arguments raise ValueError or OverflowError.
 class Formula:
     def __init__(
         self, kind: str, indices: Sequence[int], amounts: Sequence[int], weights: Sequence[int], nonzero: bool
@@ -23,7 +22,7 @@ class Formula:
     # The value of one node; None if a number is not exact.
     def at(self, columns: Columns, row: int, /) -> int | None: ...
 
-    # Those of some rows, or of so many of the first ones: int64 scores or uint8 codes. None as before.
+    # The values of the given rows, or of the first `rows` rows: int64 scores or uint8 codes. None as for `at`.
     def of(self, columns: Columns, rows: Rows | int, /) -> Vector | None: ...
 
 # See `histogram.py`.
@@ -35,7 +34,7 @@ class HistogramSeries:
     def __init__(self, bounds: tuple[float, ...]) -> None: ...
     def observe(self, value: float, times: int = 1, /) -> None: ...
 
-# These are told of in `rows.py`. False stands for vectors of types that they are not made for.
+# These are documented in `rows.py`. They return False for unsupported vector types.
 def known(vector: Vector, rows: Rows, part: Vector, /) -> Vector | Literal[False] | None: ...
 def add_up(total: Int64s, rows: Rows | None, vectors: list[Int64s], weights: list[int], /) -> Literal[False] | None: ...
 def leaders(totals: Int64s, rows: Rows, /) -> tuple[int, Rows]: ...

@@ -1,4 +1,4 @@
-"""The compiled module, `_compiled.c`: None where Berth was built without a C compiler. Then the twins decide."""
+"""Loads the C extension `_compiled.c`. Without it, `compiled` is None and the Python fallbacks are used."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Formulas that are compiled; their twins are in the plugins whose formulas they are."""
+"""Compiled resource formulas. Their Python fallbacks are in the plugins that use them."""
 
 from __future__ import annotations
 
@@ -12,26 +12,26 @@ if TYPE_CHECKING:
     from scheduler.kernels._compiled import Formula
 
 Kind = Literal["room", "least", "most", "balance"]
-"""What is reckoned from the amounts of some resources.
+"""The value that a formula computes from resource amounts.
 
-- `room`: the code of what a node lacks: 1 for too many pods, 4 for the first resource, 8 for the second, and so on; 2
-  if it is more than the node has in all.
-- `least`, `most`: the weighted mean of the percentages that stay free, or are in use.
-- `balance`: of two resources, 75 if they stay as far apart in use as they are, up to 100 if they come closer.
+- `room`: the filter code: 1 for too many pods, 4 if the first resource is insufficient, 8 for the second, and so on; 2
+  if a request exceeds the node's allocatable amount.
+- `least`, `most`: the weighted mean of the free or used percentages.
+- `balance`: for two resources, 75 if the gap between their utilizations is unchanged, up to 100 if it narrows.
 """
 
 
 def formula(
     kind: Kind, indices: Sequence[int], amounts: Sequence[int], *, weights: Sequence[int] = (), nonzero: bool = False
 ) -> Formula | None:
-    """The compiled formula for so much of the resources with these indices; None if there is none, or it can't be.
+    """Return the compiled formula for `amounts` of the resources at `indices`, or None if it is unavailable.
 
-    With `nonzero`, defaults count for CPU and memory that pods do not request.
+    `nonzero` applies defaults to missing CPU and memory requests.
     """
     if compiled is None:
         return None
     try:
         made: Formula = compiled.Formula(kind, indices, amounts, weights or [1] * len(amounts), nonzero)
-    except (OverflowError, ValueError):  # more resources than it is made for, or larger numbers
+    except (OverflowError, ValueError):  # too many resources, or amounts out of range
         return None
     return made

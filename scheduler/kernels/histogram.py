@@ -1,4 +1,4 @@
-"""Counting observations in buckets: some 27 of them a pod."""
+"""A fast histogram series; each pod causes about 27 observations."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ class PlainHistogramSeries:
         self.sum = 0.0
 
     def observe(self, value: float, times: int = 1, /) -> None:
-        """Count `value` in the first bucket whose upper bound is not below it, as often as it was observed."""
+        """Count `value`, `times` times, in the first bucket whose upper bound is at least `value`."""
         self._counts[bisect_left(self.bounds, value)] += times
         self.sum += value * times
 

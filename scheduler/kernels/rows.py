@@ -1,4 +1,4 @@
-"""What is done to vectors in some rows."""
+"""Vector operations on a subset of rows."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ Rows = npt.NDArray[np.intp]
 
 
 def known(vector: Vector, rows: Rows, part: Vector) -> Vector | None:
-    """What a vector holds in these rows; None if that is the `part` already."""
+    """Return `vector[rows]`, or None if it already equals `part`."""
     if compiled is not None:
         found: Vector | Literal[False] | None = compiled.known(vector, rows, part)
         if found is not False:
@@ -25,7 +25,7 @@ def known(vector: Vector, rows: Rows, part: Vector) -> Vector | None:
 
 
 def add_up(total: Int64s, rows: Rows | None, vectors: list[Int64s], weights: list[int]) -> None:
-    """Make the `total` in these rows (None: in all) the weighted sum of the vectors, of which there must be any."""
+    """Set `total` to the weighted sum of one or more vectors, in `rows` (None for all rows)."""
     if compiled is not None:
         done: Literal[False] | None = compiled.add_up(total, rows, vectors, weights)
         if done is None:
@@ -38,7 +38,7 @@ def add_up(total: Int64s, rows: Rows | None, vectors: list[Int64s], weights: lis
 
 
 def leaders(totals: Int64s, rows: Rows) -> tuple[int, Rows]:
-    """The highest total in these rows, of which there must be any; and the rows that have it, in their order."""
+    """Return the highest total in `rows`, which must not be empty, and the rows that have it, in order."""
     if compiled is not None:
         leading: tuple[int, Rows] = compiled.leaders(totals, rows)
         return leading
@@ -48,7 +48,7 @@ def leaders(totals: Int64s, rows: Rows) -> tuple[int, Rows]:
 
 
 def distinct(rows: list[int], values: list[int], first: int, mask: int) -> Rows:
-    """The rows from the place `first` on whose value has a bit of the mask, each once."""
+    """Return the distinct entries of `rows[first:]` whose value has a bit of `mask` set."""
     if compiled is not None:
         told_once: Rows = compiled.distinct(rows, values, first, mask)
         return told_once
@@ -57,9 +57,9 @@ def distinct(rows: list[int], values: list[int], first: int, mask: int) -> Rows:
 
 
 def narrowed(vector: Vector) -> int | npt.NDArray[np.uint8] | None:
-    """The value of all entries of integers, of which there must be any, if they are all the same; else a copy in bytes.
+    """Compress a non-empty integer vector: return one int if all entries are equal, otherwise a uint8 copy.
 
-    None if that is beyond bytes.
+    Return None if the entries differ and do not fit in uint8.
     """
     if compiled is not None:
         found: int | npt.NDArray[np.uint8] | Literal[False] | None = compiled.narrowed(vector)

@@ -1,1 +1,1 @@
-"""Metrics with kube-scheduler's names, labels, buckets and texts."""
+"""Prometheus metrics: kube-scheduler's, with the same names, labels, buckets and help texts, and Berth's own."""

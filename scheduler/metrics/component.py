@@ -52,7 +52,7 @@ BUILD_INFO = Spec(
     "berth_build_info",
     "ALPHA",
     "A metric with a constant '1' value labeled by Berth's version, the Kubernetes version whose decisions "
-    "it takes, and the Python version, implementation and platform it runs on.",
+    "it matches, and the Python version, implementation and platform it runs on.",
     labels=("version", "kubernetes_version", "python_version", "implementation", "platform"),
 )
 

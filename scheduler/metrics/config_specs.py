@@ -1,4 +1,4 @@
-"""Metrics of Berth's own about the configuration in force, and about changes that are tried in shadow."""
+"""Berth's metrics for the active configuration and for shadow profiles."""
 
 from __future__ import annotations
 
@@ -7,30 +7,29 @@ from scheduler.metrics.instruments import Spec
 CONFIG_RELOADS = Spec(
     "berth_config_reloads_total",
     "ALPHA",
-    "Number of configurations that came while the scheduler was running, by where from (file or resource) and by "
-    "what became of them (success or rejected).",
+    "Number of configuration reloads, by source (file or resource) and by result (success or rejected).",
     labels=("source", "result"),
 )
 CONFIG_LAST_SUCCESS = Spec(
     "berth_config_last_reload_success_timestamp_seconds",
     "ALPHA",
-    "When a configuration was last taken up while the scheduler was running, by where from, in seconds since 1970.",
+    "Unix time of the last successful configuration reload, by source.",
     labels=("source",),
 )
 CONFIG_INFO = Spec(
     "berth_config_info",
     "ALPHA",
-    "A metric with a constant '1' value labeled by the hash of the configuration in force.",
+    "A metric with a constant '1' value labeled by the hash of the active configuration.",
     labels=("hash",),
 )
 CONFIG_RESTART_REQUIRED = Spec(
     "berth_config_restart_required",
     "ALPHA",
-    "1 if the configuration file says something that takes effect only after a restart, 0 if not.",
+    "1 if the configuration file has a change that takes effect only after a restart, 0 if not.",
 )
 SHADOW_DECISIONS = Spec(
     "berth_shadow_decisions_total",
     "ALPHA",
-    "Number of decisions that were compared with those of a profile in shadow, by how it would have decided.",
+    "Number of decisions compared with those of a shadow profile, by profile and verdict.",
     labels=("profile", "verdict"),
 )

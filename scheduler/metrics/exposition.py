@@ -1,7 +1,7 @@
-"""The Prometheus text format 0.0.4, byte for byte as Go's expfmt package writes it.
+"""Writes the Prometheus text format 0.0.4, byte for byte as Go's expfmt package does.
 
-prometheus_client's own writer says le="1.0" where kube-scheduler says le="1", which makes two series of one
-to whoever selects by that label.
+prometheus_client writes le="1.0" where kube-scheduler writes le="1", so queries that select by that label would see two
+different series.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""Counters, histograms and gauges for hot paths, collected into prometheus_client families at scrape.
+"""Counters, histograms and gauges for hot paths, converted to prometheus_client families at scrape time.
 
-An observation costs a bisection and two additions (0.05 us; prometheus_client's takes 0.6 us and a lock).
-Everything here belongs to the event loop's thread: nothing is locked.
+An observation costs a bisection and two additions (0.05 us; prometheus_client takes 0.6 us and a lock). There is no
+locking, so use them only on the event loop's thread.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, ClassVar, Generic, Literal, NamedTuple, TypeVa
 
 from prometheus_client.metrics_core import Metric
 
-from scheduler.kernels.histogram import HistogramSeries as HistogramSeries  # this is where it is looked for
+from scheduler.kernels.histogram import HistogramSeries as HistogramSeries  # re-exported
 from scheduler.metrics.exposition import go_float
 
 if TYPE_CHECKING:

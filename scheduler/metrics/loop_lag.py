@@ -1,4 +1,4 @@
-"""How late the event loop is: the time that synchronous work keeps everything else waiting."""
+"""Measures event loop lag: how long synchronous work delays other tasks."""
 
 from __future__ import annotations
 

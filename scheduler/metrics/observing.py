@@ -1,4 +1,4 @@
-"""Metrics of `berth shadow`: how far another scheduler's decisions agree with Berth's."""
+"""Metrics of `berth shadow`: agreement between another scheduler's decisions and Berth's."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 OBSERVED_DECISIONS = Spec(
     "berth_observed_decisions_total",
     "ALPHA",
-    "Number of decisions of another scheduler that were taken once more, by how they compare: Agreed, OtherOrder, "
+    "Number of decisions of another scheduler that were recomputed, by outcome: Agreed, OtherOrder, "
     "Sampled or Different.",
     labels=("scheduler", "outcome"),
 )
@@ -27,14 +27,14 @@ OBSERVED_DIFFERENCES = Spec(
 DECISION_DURATION = Spec(
     "berth_observed_decision_duration_seconds",
     "ALPHA",
-    "How long it took to take a decision of another scheduler once more, with every node scored.",
+    "Time in seconds to recompute a decision of another scheduler, with every node scored.",
     labels=("scheduler",),
     buckets=exponential_buckets(0.00005, 2, 15),
 )
 OBSERVED_LATENCY = Spec(
     "berth_observed_placement_duration_seconds",
     "ALPHA",
-    "How long pods of another scheduler were seen waiting before they were seen bound.",
+    "Time in seconds from observing another scheduler's pod as pending to observing it as bound.",
     labels=("scheduler",),
     buckets=exponential_buckets(0.001, 2, 20),
 )
@@ -48,6 +48,11 @@ class ObservingMetrics:
         self._differences = Counter(OBSERVED_DIFFERENCES, registry)
         self._durations = Histogram(DECISION_DURATION, registry)
         self._latencies = Histogram(OBSERVED_LATENCY, registry)
+
+    def start_at_zero(self, scheduler: str, outcomes: Iterable[str]) -> None:
+        """Export each outcome's counter as 0, so that `rate()` sees its first increment."""
+        for outcome in outcomes:
+            self._decisions.labels(scheduler, outcome)
 
     def observed(
         self, scheduler: str, outcome: str, *, seconds: float, waited: float | None, behind: Iterable[str]

@@ -1,4 +1,4 @@
-"""What the pods of the cluster request and may use, for /metrics/resources.
+"""Pod resource requests and limits, served at /metrics/resources.
 
 Names, labels and selection of pods as in pkg/scheduler/metrics/resources/resources.go; the amounts are those
 of PodRequests and PodLimits without status in k8s.io/component-helpers/resource/helpers.go.
@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Literal
 
 from scheduler.api.conditions import is_terminal
+from scheduler.api.quantity import QuantityError
 from scheduler.api.quantity import parse as parse_quantity
 from scheduler.api.resource_names import is_huge_pages, is_pod_level
 from scheduler.metrics.exposition import go_float, header, label_text
@@ -81,16 +82,15 @@ def _lines(kind: Kind, metric: str, pods: Iterable[Pod]) -> Iterator[str]:
             "scheduler": pod.spec.scheduler_name,
             "priority": "" if pod.spec.priority is None else str(pod.spec.priority),
         }
-        for resource, amount in sorted(pod_total(pod, kind).items()):
+        try:
+            total = pod_total(pod, kind)
+        except QuantityError:
+            continue  # One unreadable pod must not fail the scrape.
+        for resource, amount in sorted(total.items()):
             if amount.sign:
                 labels["resource"] = resource
                 labels["unit"] = _unit(resource)
-                yield f"{metric}{label_text(labels)} {go_float(_approximate(amount))}\n"
-
-
-def _approximate(amount: Quantity) -> float:
-    """Quantity.AsApproximateFloat64 (k8s.io/apimachinery/pkg/api/resource/quantity.go)."""
-    return float(amount.unscaled) * float(10.0**amount.scale) if amount.scale else float(amount.unscaled)
+                yield f"{metric}{label_text(labels)} {go_float(amount.approximate())}\n"
 
 
 def _unit(resource: str) -> str:

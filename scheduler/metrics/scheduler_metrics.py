@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from prometheus_client import CollectorRegistry
 
-from scheduler.metrics import config_specs, specs
+from scheduler.metrics import config_specs, reliability_specs, specs
 from scheduler.metrics.instruments import (
     Counter,
     CounterSeries,
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 EVENT_LOOP_LAG = Spec(
     "berth_event_loop_lag_seconds",
     "ALPHA",
-    "How much later than asked for the event loop ran a timer, in seconds.",
+    "Delay between a timer's due time and when the event loop ran it, in seconds.",
     buckets=exponential_buckets(0.0001, 2, 15),
 )
 CYCLE_CPU = Spec(
@@ -42,7 +42,7 @@ DROPPED_EVENTS = Spec(
 DECISION_RECORDS = Spec(
     "berth_decision_records",
     "ALPHA",
-    "Number of scheduling attempts whose records are kept.",
+    "Number of scheduling attempts whose records are stored.",
 )
 DECISION_ANNOTATIONS = Spec(
     "berth_decision_annotations_total",
@@ -54,7 +54,7 @@ DECISION_ANNOTATIONS = Spec(
 DECISION_RECORDS_BYTES = Spec(
     "berth_decision_records_bytes",
     "ALPHA",
-    "Memory that the records of scheduling attempts take, in bytes.",
+    "Memory used by the records of scheduling attempts, in bytes.",
 )
 
 
@@ -108,6 +108,7 @@ class SchedulerMetrics:
         self._batch_metrics()
         self._gated_metrics()
         self._own_metrics()
+        self._reliability_metrics()
 
     def attempt(self, result: str, profile: str) -> Attempt:
         """The recorder of attempts with `result` (scheduled, unschedulable, error) in `profile`."""
@@ -194,15 +195,26 @@ class SchedulerMetrics:
         self.config_restart_required = self._gauge(config_specs.CONFIG_RESTART_REQUIRED)
         self.shadow_decisions = self._counter(config_specs.SHADOW_DECISIONS)
 
+    def _reliability_metrics(self) -> None:
+        self.object_errors = self._counter(reliability_specs.OBJECT_ERRORS)
+        self.plugin_errors = self._counter(reliability_specs.PLUGIN_ERRORS)
+        self.fast_path_errors = self._counter(reliability_specs.FAST_PATH_ERRORS)
+        self.fast_path_fallbacks = self._counter(reliability_specs.FAST_PATH_FALLBACKS)
+        self.cache_staleness = self._gauge(reliability_specs.CACHE_STALENESS)
+        self.cache_repairs = self._counter(reliability_specs.CACHE_REPAIRS)
+        self.writes_fenced = self._counter(reliability_specs.WRITES_FENCED)
+        self.preemption_backoffs = self._counter(reliability_specs.PREEMPTION_BACKOFFS)
+
     def _counter(self, spec: Spec, *, gate: str = "") -> Counter:
-        return Counter(spec, self._registry_of(spec, gate))
+        return Counter(spec, self.registry_of(spec, gate))
 
     def _gauge(self, spec: Spec) -> Gauge:
-        return Gauge(spec, self._registry_of(spec, ""))
+        return Gauge(spec, self.registry_of(spec, ""))
 
     def _histogram(self, spec: Spec, *, gate: str = "") -> Histogram:
-        return Histogram(spec, self._registry_of(spec, gate))
+        return Histogram(spec, self.registry_of(spec, gate))
 
-    def _registry_of(self, spec: Spec, gate: str) -> CollectorRegistry:
+    def registry_of(self, spec: Spec, gate: str = "") -> CollectorRegistry:
+        """Return the registry for a metric: an unexposed one if it is disabled or its feature gate is off."""
         exposed = spec.name not in self._disabled and (not gate or self._gates(gate))
         return self.registry if exposed else self._unexposed

@@ -2,7 +2,7 @@
 
 From pkg/scheduler/metrics/metrics.go, pkg/scheduler/framework/plugins/volumebinding/metrics/metrics.go and
 k8s.io/dynamic-resource-allocation/resourceclaim/metrics. The texts are part of the scraped output, so they
-are kube-scheduler's to the letter. Left out: metrics behind gates that are off by default, and
+match kube-scheduler's exactly. Omitted: metrics behind gates that are off by default, and
 scheduler_preemption_goroutines_duration_seconds, which v1.37 hides (an ALPHA metric deprecated in 1.37).
 """
 

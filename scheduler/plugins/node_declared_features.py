@@ -8,10 +8,10 @@ import numpy as np
 
 from scheduler.cache.changes import Change
 from scheduler.framework import names
-from scheduler.framework.by_value import ByValue
 from scheduler.framework.events import ActionType, EventHint, EventResource, QueueingHint
 from scheduler.framework.interface import EnqueueExtensions, FilterPlugin, PreFilterPlugin
 from scheduler.framework.status import SKIP, Status, error, unresolvable
+from scheduler.framework.vector.by_value import ByValue
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable, Sequence
@@ -65,7 +65,7 @@ class Needs:
 
 
 def needs_of(shape: PodShape) -> Needs:
-    """The needs of a shape."""
+    """Return the node features that a shape requires."""
     known: Needs | None = shape.common.get(NAME)
     if known is None:
         known = shape.common[NAME] = Needs(shape.pod.spec)
@@ -87,7 +87,7 @@ class NodeDeclaredFeatures(PreFilterPlugin, FilterPlugin, EnqueueExtensions):
         self._enabled = enabled
 
     def pre_filter(self, cycle: Cycle) -> Status | None:
-        """Skips pods that need no feature; filtering fails without this."""
+        """Skip pods that need no feature. Filter fails unless this has run."""
         if not self._enabled:
             return SKIP
         needs = needs_of(cycle.shape)
@@ -96,13 +96,13 @@ class NodeDeclaredFeatures(PreFilterPlugin, FilterPlugin, EnqueueExtensions):
         cycle.data[NAME] = needs
         return None
 
-    def pre_filter_settled(self, cycle: Cycle) -> bool:
-        """It depends on nothing but the shape."""
+    def pre_filter_is_constant(self, cycle: Cycle) -> bool:
+        """Return True: the result depends only on the shape."""
         del cycle
         return True
 
     def filter(self, cycle: Cycle, nodes: NodeView) -> Codes | None:
-        """1 where a feature is not declared."""
+        """Return 1 for nodes that do not declare a required feature."""
         if not self._enabled:
             return None
         needs: Needs | None = cycle.data.get(NAME)
@@ -111,22 +111,22 @@ class NodeDeclaredFeatures(PreFilterPlugin, FilterPlugin, EnqueueExtensions):
         return needs.unmet.gather(nodes.table.features, nodes.rows)
 
     def filter_key(self, cycle: Cycle) -> Hashable:
-        """The features that the pod needs, and whether PreFilter ran."""
+        """Key the cache by the required features and whether PreFilter ran."""
         return needs_of(cycle.shape).features, NAME in cycle.data
 
     def status(self, cycle: Cycle, code: int) -> Status:
-        """The one reason, unless PreFilter did not run."""
+        """Return the rejection, or the error that PreFilter did not run."""
         del cycle
         if code == _UNMATCHED:
             return unresolvable(REASON)
         return error(f'error reading "PreFilter{NAME}" from cycle-state: not found')
 
     def can_fail(self, cycle: Cycle) -> bool:
-        """Only without what PreFilter works out."""
+        """Return True only if PreFilter did not run."""
         return NAME not in cycle.data
 
     def events_to_register(self) -> Sequence[EventHint]:
-        """New nodes, nodes that declare other features, and updates of the pod itself."""
+        """Register for node additions, changes to declared features, and updates of the pod itself."""
         if not self._enabled:
             return []
         node_events = ActionType.ADD | ActionType.UPDATE_NODE_DECLARED_FEATURE
@@ -136,19 +136,19 @@ class NodeDeclaredFeatures(PreFilterPlugin, FilterPlugin, EnqueueExtensions):
         ]
 
     def after_node_change(self, pod: PodInfo, old: Node | None, new: Node) -> QueueingHint:
-        """The node is new, or declares other features than before."""
+        """Requeue if the node is new or its declared features changed."""
         del pod
         unchanged = old is not None and old.status.declared_features == new.status.declared_features
         return QueueingHint.SKIP if unchanged else QueueingHint.QUEUE
 
     def after_pod_update(self, pod: PodInfo, old: PodInfo, new: PodInfo) -> QueueingHint:
-        """The pod needs other features than before."""
+        """Requeue if the pod's required features changed."""
         del pod
         unchanged = needs_of(old.shape).features == needs_of(new.shape).features
         return QueueingHint.SKIP if unchanged else QueueingHint.QUEUE
 
 
 def make(args: Any, handle: Handle) -> NodeDeclaredFeatures:
-    """The plugin; it takes no arguments."""
+    """Create the plugin. It takes no arguments."""
     del args
     return NodeDeclaredFeatures(enabled=handle.feature_enabled(NAME))

@@ -1,4 +1,4 @@
-"""PrioritySort: the pod of the highest priority first, among equals the one that has waited longest."""
+"""PrioritySort: order pods by descending priority, then by time of entry into the queue."""
 
 from __future__ import annotations
 
@@ -18,11 +18,11 @@ class PrioritySort(QueueSortPlugin):
     name = names.PRIORITY_SORT
 
     def sort_key(self, pod: PodInfo, enqueued: float) -> tuple[int, float]:
-        """(minus the priority, time of entry)."""
+        """Return (negated priority, enqueue time)."""
         return -pod.priority, enqueued
 
 
 def make(args: Any, handle: Handle) -> PrioritySort:
-    """The plugin; it takes no arguments."""
+    """Create the plugin. It takes no arguments."""
     del args, handle
     return PrioritySort()

@@ -23,23 +23,23 @@ class SchedulingGates(PreEnqueuePlugin, EnqueueExtensions):
     hints_see_labels = False
 
     def pre_enqueue(self, pod: PodInfo) -> Status | None:
-        """Refuses pods with gates, and names them."""
+        """Reject a pod that has scheduling gates, and list them."""
         if not pod.gates:
             return None
         return unresolvable(f"waiting for scheduling gates: [{' '.join(pod.gates)}]")
 
     def events_to_register(self) -> Sequence[EventHint]:
-        """The removal of the pod's own last gate."""
+        """Register for the removal of the pod's last gate."""
         eliminated = ActionType.UPDATE_POD_SCHEDULING_GATES_ELIMINATED
         return [EventHint(EventResource.TARGET_POD, eliminated, self.after_gates_eliminated)]
 
     def after_gates_eliminated(self, pod: PodInfo, old: PodInfo | None, new: PodInfo) -> QueueingHint:
-        """Always worth a try."""
+        """Always requeue."""
         del pod, old, new
         return QueueingHint.QUEUE
 
 
 def make(args: Any, handle: Handle) -> SchedulingGates:
-    """The plugin; it takes no arguments."""
+    """Create the plugin. It takes no arguments."""
     del args, handle
     return SchedulingGates()

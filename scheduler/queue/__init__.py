@@ -1,1 +1,1 @@
-"""Pods that wait: to be tried, for their backoff, for something to change, or behind a gate."""
+"""The scheduling queue: active, backoff, unschedulable and gated pods."""

@@ -1,4 +1,4 @@
-"""How long a pod waits before it is tried again (backend/queue/backoff_queue.go)."""
+"""The backoff queue (backend/queue/backoff_queue.go)."""
 
 from __future__ import annotations
 
@@ -13,12 +13,11 @@ if TYPE_CHECKING:
     from scheduler.queue.entry import QueuedPod
 
 WINDOW: Final = 1.0
-"""Ends of backoff are rounded down to whole windows, in seconds, within which pods are ordered as when active."""
+"""Backoff expiry is rounded down to windows of this many seconds. Within one, pods are in active queue order."""
 
 
 class BackoffQueue:
-    """Pods that wait for the end of their backoff. Those that failed by an error are kept apart: they are never popped
-    before their time."""
+    """Pods in backoff. Those that failed with an error have their own heap and are never popped early."""
 
     def __init__(
         self,
@@ -61,7 +60,7 @@ class BackoffQueue:
         return entry.backoff_until
 
     def is_backing_off(self, entry: QueuedPod) -> bool:
-        """Whether the pod still has to wait; in the very window in which its backoff ends it has."""
+        """Return whether the pod is in backoff, which includes the window in which it expires."""
         return self.until(entry) >= self._aligned(self._clock())
 
     def push(self, entry: QueuedPod) -> None:
@@ -73,11 +72,11 @@ class BackoffQueue:
         return self._rejected.get(name) or self._failed.get(name)
 
     def remove(self, name: tuple[str, str]) -> QueuedPod | None:
-        """Take an entry out; None if it isn't there."""
+        """Remove and return an entry, or None."""
         return self._rejected.remove(name) or self._failed.remove(name)
 
     def pop_early(self) -> QueuedPod | None:
-        """Take the pod whose backoff ends first, before that; failed ones excepted."""
+        """Pop the rejected pod whose backoff expires first."""
         return self._rejected.pop()
 
     @property
@@ -86,7 +85,7 @@ class BackoffQueue:
         return len(self._rejected)
 
     def pop_finished(self) -> list[QueuedPod]:
-        """Take all pods whose backoff is over."""
+        """Pop all pods whose backoff has expired."""
         finished: list[QueuedPod] = []
         for heap in (self._rejected, self._failed):
             while (entry := heap.peek()) is not None and not self.is_backing_off(entry):

@@ -1,4 +1,4 @@
-"""What is in the queue, and where: for metrics, dumps and explanations."""
+"""Read access to the queue, for metrics, dumps and explanations."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections import Counter
 from typing import TYPE_CHECKING
 
 from scheduler.queue.in_flight import InFlight
-from scheduler.queue.parked import ParkedPods
+from scheduler.queue.unschedulable import UnschedulablePods
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -18,19 +18,19 @@ if TYPE_CHECKING:
 
 
 class QueueContents:
-    """The places where a pod can wait, and looking into them."""
+    """Holds the sub-queues and looks pods up in them."""
 
     def __init__(self, active: PodHeap, backoff: BackoffQueue, kind_of: Callable[[QueuedPod], object]) -> None:
         self._active = active
         self._backoff = backoff
-        self._parked = ParkedPods(kind_of)
+        self._unschedulable = UnschedulablePods(kind_of)
         self._in_flight = InFlight()
         self.rejectors_seen: set[tuple[str, str]] = set()
-        """(plugin, profile): who ever turned a pod down that was put back."""
+        """Every (plugin, profile) that has rejected a requeued pod."""
 
     def __len__(self) -> int:
         """How many pods wait."""
-        return len(self._active) + len(self._backoff) + len(self._parked)
+        return len(self._active) + len(self._backoff) + len(self._unschedulable)
 
     @property
     def in_flight(self) -> InFlight:
@@ -40,17 +40,17 @@ class QueueContents:
     def get(self, namespace: str, name: str) -> QueuedPod | None:
         """The entry of a pod, wherever it waits."""
         key = (namespace, name)
-        return self._active.get(key) or self._backoff.get(key) or self._parked.get(key)
+        return self._active.get(key) or self._backoff.get(key) or self._unschedulable.get(key)
 
     def history(self, entry: QueuedPod) -> list[HistoryEntry]:
-        """What happened to a pod in the queue, the oldest first; empty where that is not kept."""
+        """Return a pod's queue history, oldest first. It is empty if histories are disabled."""
         if entry.history is None:
             return []
-        return [*entry.history.entries, *self._parked.slept_through(entry)]
+        return [*entry.history.entries, *self._unschedulable.skipped_events(entry)]
 
     def place_of(self, name: tuple[str, str]) -> str:
         """The queue that a pod (namespace, name) is in: "unschedulable", "active" or "backoff"; "" for none."""
-        places = (("unschedulable", self._parked), ("active", self._active), ("backoff", self._backoff))
+        places = (("unschedulable", self._unschedulable), ("active", self._active), ("backoff", self._backoff))
         return next((place for place, holder in places if holder.get(name) is not None), "")
 
     def pending(self) -> dict[str, list[QueuedPod]]:
@@ -58,22 +58,22 @@ class QueueContents:
         return {
             "active": list(self._active),
             "backoff": list(self._backoff),
-            "unschedulable": [entry for entry in self._parked if not entry.gated],
-            "gated": [entry for entry in self._parked if entry.gated],
+            "unschedulable": [entry for entry in self._unschedulable if not entry.gated],
+            "gated": [entry for entry in self._unschedulable if entry.gated],
         }
 
     def counts(self) -> dict[str, int]:
         """How many pods wait in each queue."""
-        gated = sum(1 for entry in self._parked if entry.gated)
+        gated = sum(1 for entry in self._unschedulable if entry.gated)
         return {
             "active": len(self._active),
             "backoff": len(self._backoff),
-            "unschedulable": len(self._parked) - gated,
+            "unschedulable": len(self._unschedulable) - gated,
             "gated": gated,
         }
 
     def rejector_counts(self) -> dict[tuple[str, str], int]:
-        """Waiting pods by (plugin that turned them down, profile)."""
+        """Count waiting pods by (rejecting plugin, profile)."""
         return dict(Counter((plugin, entry.pod.scheduler_name) for entry in self._all() for plugin in entry.rejectors))
 
     def _note_rejectors(self, entry: QueuedPod) -> None:
@@ -83,4 +83,4 @@ class QueueContents:
     def _all(self) -> Iterator[QueuedPod]:
         yield from self._active
         yield from self._backoff
-        yield from self._parked
+        yield from self._unschedulable

@@ -13,11 +13,11 @@ if TYPE_CHECKING:
 
 
 class StatusWrites(msgspec.Struct, gc=False):
-    """Which version of a pod an attempt is told of, where writes to its status may not have been heard of yet.
+    """Determines the pod version for events while a status write has not been observed yet.
 
-    kube-scheduler waits for such a write, and so mostly knows the new version in the next attempt (updatePod in
-    pkg/scheduler/schedule_one.go). That matters because events about one version count as repetitions, whose notes
-    are lost.
+    kube-scheduler waits for the write, so its next attempt usually sees the new version (updatePod in
+    pkg/scheduler/schedule_one.go). This matters because events for the same version form a series, which drops their
+    notes.
     """
 
     number: int = 0
@@ -26,15 +26,12 @@ class StatusWrites(msgspec.Struct, gc=False):
     seen: str | None = None
 
     def note(self, version: str) -> None:
-        """The status was written when this version was known."""
+        """Record a status write made while `version` was the latest known."""
         self.number += 1
         self.over, self.early, self.seen = version, False, None
 
     def version(self, known: str) -> str:
-        """A name of the version that the API server has: the known one, or a made-up one until that is known.
-
-        What was given a made-up name keeps it.
-        """
+        """Return the known version, or a placeholder for an unobserved one. A version keeps its placeholder."""
         if known == self.over:
             self.early = True
         elif self.early and self.seen is None:
@@ -43,17 +40,16 @@ class StatusWrites(msgspec.Struct, gc=False):
 
 
 class QueuedPod(msgspec.Struct, eq=False, gc=False, kw_only=True):
-    """One waiting pod. Times are seconds of the queue's clock.
+    """A waiting pod. Times are seconds on the queue's clock.
 
-    - `added`: when it was first queued; `timestamp`: when it (last) entered the queue; `first_attempt`: when it first
-      became active.
-    - `attempts`: how often it was popped; `rejections`: how often plugins turned it down; `errors`: failures in a row.
-    - `unschedulable_plugins`, `pending_plugins`: who turned it down last, Pending ones apart.
-    - `gating_plugin`: the PreEnqueue plugin that holds it back, "" for none.
-    - `written`: what was written to its status in this time.
-    - `woken_by`: the event that last moved it; `flushed`: whether that was the flush of pods that waited too long.
-    - `history`: what happened to it in the queue, None where that is not kept; `kept_from`: where the part of what its
-      group of unschedulable pods sleeps through begins.
+    - `added`, `timestamp`, `first_attempt`: when it was first queued, last queued, and first active.
+    - `attempts`, `rejections`, `errors`: counts of pops, rejections, and consecutive errors.
+    - `unschedulable_plugins`, `pending_plugins`: the plugins that last rejected it, by status.
+    - `gating_plugin`: the PreEnqueue plugin that gates it, or "".
+    - `written`: its status writes.
+    - `woken_by`, `flushed`: the event that last moved it, and whether that was the periodic flush.
+    - `history`: its queue history, or None if disabled.
+    - `kept_from`: its starting position in the skipped events of its unschedulable group.
     """
 
     pod: PodInfo
@@ -78,12 +74,12 @@ class QueuedPod(msgspec.Struct, eq=False, gc=False, kw_only=True):
 
     @property
     def gated(self) -> bool:
-        """Whether a PreEnqueue plugin holds the pod back."""
+        """Whether a PreEnqueue plugin gates the pod."""
         return bool(self.gating_plugin)
 
     @property
     def rejectors(self) -> frozenset[str]:
-        """All plugins that turned the pod down in its last attempt."""
+        """The plugins that rejected the pod in its last attempt."""
         return self.unschedulable_plugins | self.pending_plugins if self.pending_plugins else self.unschedulable_plugins
 
     @property

@@ -1,4 +1,4 @@
-"""A heap of queued pods from which any can be taken out."""
+"""A heap of queued pods that supports removal by name."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 class PodHeap:
-    """Pods by a key, equal keys in the order in which they came. A pod taken out leaves an item that is skipped."""
+    """Orders pods by key, then by arrival. Removal is lazy: stale items are skipped."""
 
     __slots__ = ("_items", "_key", "_marks", "_sequence")
 
@@ -36,13 +36,13 @@ class PodHeap:
         return None if found is None else found[1]
 
     def push(self, entry: QueuedPod) -> None:
-        """Add an entry, or place it anew if its key has changed."""
+        """Add an entry, or reposition it after its key changed."""
         number = next(self._sequence)
         self._marks[entry.name] = (number, entry)
         heapq.heappush(self._items, (self._key(entry), number, entry))
 
     def remove(self, name: tuple[str, str]) -> QueuedPod | None:
-        """Take an entry out; None if it isn't there."""
+        """Remove and return an entry, or None."""
         found = self._marks.pop(name, None)
         if found is None:
             return None
@@ -63,7 +63,7 @@ class PodHeap:
         return None
 
     def pop(self) -> QueuedPod | None:
-        """Take the first entry out; None if there is none."""
+        """Remove and return the first entry, or None."""
         entry = self.peek()
         if entry is not None:
             heapq.heappop(self._items)

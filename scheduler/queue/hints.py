@@ -1,4 +1,4 @@
-"""Which events may help which pods: the hints of all plugins of all profiles."""
+"""Runs queueing hints to decide which pods an event requeues."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, Final
 
+from scheduler.api.kinds import Kind
 from scheduler.cache.pods import PodInfo
 from scheduler.cache.shapes import PinnedShape
 from scheduler.framework.events import ActionType, ClusterEvent, EventHint, EventResource, OfProfile, QueueingHint
@@ -20,10 +21,11 @@ from scheduler.framework.interface import (
     PreFilterPlugin,
     ReservePlugin,
 )
+from scheduler.queue.plugin_errors import PluginErrors
 
 if TYPE_CHECKING:
     from scheduler.cache.shapes import PodBody, PodShape
-    from scheduler.framework.profile import Profile
+    from scheduler.framework.runtime.profile import Profile
     from scheduler.queue.entry import QueuedPod
 
 log = logging.getLogger(__name__)
@@ -44,24 +46,24 @@ _ANYTHING: Final = tuple(
         EventResource.DEVICE_CLASS,
     )
 )
-"""What a plugin is taken to be interested in that does not say (UnrollWildCardResource)."""
+"""The events assumed for a plugin that registers none (UnrollWildCardResource)."""
 
 _REJECTORS: Final = (PreEnqueuePlugin, PreFilterPlugin, FilterPlugin, ReservePlugin, PermitPlugin)
-"""The extension points at which a pod can be turned down; only plugins of these are asked for events."""
+"""The extension points that can reject a pod. Only their plugins register events."""
 
 Observer = Callable[[str, str, str, float], None]
 """(plugin, event label, "Queue" or "QueueSkip" or "Error", seconds)."""
 
 
 def is_wildcard(event: ClusterEvent) -> bool:
-    """Whether an event is about everything: it moves all pods (ClusterEventIsWildCard)."""
+    """Return whether an event is a wildcard, which moves all pods (ClusterEventIsWildCard)."""
     return event.resource is EventResource.WILDCARD and event.action == ActionType.ALL
 
 
 def matches(registered: EventHint, event: ClusterEvent) -> bool:
-    """Whether a plugin that asked for `registered` hears of an event (MatchClusterEvents).
+    """Return whether an event matches a registration (MatchClusterEvents).
 
-    An update that says no more than that something changed is heard only by those who asked for all updates.
+    A generic update matches only registrations for all updates.
     """
     wanted = registered.resource
     if wanted is EventResource.WILDCARD and registered.actions == ActionType.ALL:
@@ -78,53 +80,84 @@ def matches(registered: EventHint, event: ClusterEvent) -> bool:
 
 
 def events_of(plugin: Plugin) -> tuple[EventHint, ...]:
-    """The events that a plugin asks for; all of them if it does not say. None for one that turns no pod down."""
+    """Return a plugin's events: all by default, and none if it cannot reject pods."""
     if not isinstance(plugin, _REJECTORS):
         return ()
     if isinstance(plugin, EnqueueExtensions):
-        return tuple(plugin.events_to_register())
-    return _ANYTHING
+        try:
+            return tuple(map(_resolve, plugin.events_to_register()))
+        except Exception:
+            log.exception("Plugin %s failed to register its events; every event will requeue its pods", plugin.name)
+    return (*_ANYTHING, *(_resolve(EventHint(kind, ActionType.ALL)) for kind in plugin.watches))
+
+
+def _resolve(registered: EventHint) -> EventHint:
+    """Replace a Kind with its EventResource, and pass objects to the hint in the declared type."""
+    kind, hint = registered.resource, registered.hint
+    if not isinstance(kind, Kind):
+        return registered
+
+    def typed(pod: PodInfo, old: object, new: object) -> QueueingHint:
+        return QueueingHint.QUEUE if hint is None else hint(pod, old and kind.read(old), new and kind.read(new))
+
+    return EventHint(EventResource.of(kind.key), registered.actions, typed, registered.per_pod)
 
 
 class HintMap:
-    """For each profile and event, the hints to run, found once and remembered."""
+    """Caches the hints to run for each profile and event."""
 
-    def __init__(self, profiles: Iterable[Profile], observe: Observer) -> None:
+    def __init__(self, profiles: Iterable[Profile], observe: Observer, errors: PluginErrors | None = None) -> None:
+        self._errors = errors or PluginErrors()
         self._observe = observe
         self.decider = ""
-        """Who decided on the last strategy: the plugin whose hint let the pod go, or kept it; "" if none was asked."""
+        """The plugin whose hint decided the last strategy, or "" if no hint ran."""
         self._hints: dict[str, list[tuple[str, EventHint]]] = {}
-        self._seeing: dict[str, frozenset[str]] = {}
+        self._label_readers: dict[str, frozenset[str]] = {}
+        self._out_of_tree: dict[str, frozenset[str]] = {}
+        self._per_pod: dict[str, frozenset[str]] = {}
         self._by_event: dict[ClusterEvent, Mapping[str, list[tuple[str, EventHint]]]] = {}
         for profile in profiles:
             self.set(profile)
 
     def set(self, profile: Profile) -> None:
-        """Take the hints of a profile from its plugins as they are now, in place of those that it had."""
+        """Replace a profile's hints with those of its current plugins."""
         hints = [(plugin.name, hint) for plugin in profile.plugins.values() for hint in events_of(plugin)]
         if profile.extenders:
-            # They say nothing of events, so anything may help.
+            # Extenders register no events, so any event may help.
             hints += [(EXTENDER, hint) for hint in _ANYTHING]
         self._hints[profile.name] = hints
-        self._seeing[profile.name] = frozenset(
+        self._label_readers[profile.name] = frozenset(
             plugin.name
             for plugin in profile.plugins.values()
             if isinstance(plugin, EnqueueExtensions) and plugin.hints_see_labels
         )
+        self._out_of_tree[profile.name] = frozenset(
+            name
+            for name, plugin in profile.plugins.items()
+            if plugin.out_of_tree and isinstance(plugin, EnqueueExtensions)
+        )
+        self._per_pod[profile.name] = frozenset(name for name, hint in hints if hint.per_pod)
         self._by_event.clear()
 
-    def kind_of(self, entry: QueuedPod) -> PodShape | PodBody:
-        """What a pod has in common with those that any event helps, or does not, as it does this one.
+    def kind_of(self, entry: QueuedPod) -> PodShape | PodBody | QueuedPod:
+        """Return the object that a pod shares with all pods that get the same hint results.
 
-        That is its shape, but where nobody who turned it down looks at labels, all of that but these.
+        That is its shared shape, or its body if no rejecting plugin reads labels. Out-of-tree hints may read any field,
+        so their pods are not grouped.
         """
-        shape = entry.pod.shape
-        if isinstance(shape, PinnedShape) or not self._seeing[entry.pod.scheduler_name].isdisjoint(entry.rejectors):
+        if not self._per_pod[entry.pod.scheduler_name].isdisjoint(entry.rejectors):
+            return entry
+        if not self._out_of_tree[entry.pod.scheduler_name].isdisjoint(entry.rejectors):
+            return entry.pod.shape
+        shape = entry.pod.shape.shared
+        if isinstance(shape, PinnedShape) or not self._label_readers[entry.pod.scheduler_name].isdisjoint(
+            entry.rejectors
+        ):
             return shape
         return shape.body
 
     def hints(self, event: ClusterEvent) -> Mapping[str, list[tuple[str, EventHint]]]:
-        """By profile: (plugin name, hint) of those who hear of an event. Empty if nobody does."""
+        """Return the matching (plugin name, hint) pairs by profile, omitting profiles without any."""
         found = self._by_event.get(event)
         if found is None:
             matching = {
@@ -135,13 +168,13 @@ class HintMap:
         return found
 
     def strategy(self, entry: QueuedPod, event: ClusterEvent, old: object, new: object) -> Strategy:
-        """What an event means for a pod (isPodWorthRequeuing)."""
+        """Return how an event requeues a pod (isPodWorthRequeuing)."""
         rejectors = entry.rejectors
         self.decider = ""
         if not rejectors:
             return QUEUE_AFTER_BACKOFF
         if is_wildcard(event):
-            return QUEUE_AFTER_BACKOFF if _is_meant(new, entry) else SKIP
+            return QUEUE_AFTER_BACKOFF if _applies_to(new, entry) else SKIP
         strategy = SKIP
         for plugin, hint in self.hints(event).get(entry.pod.scheduler_name, ()):
             if plugin not in rejectors:
@@ -164,21 +197,18 @@ class HintMap:
             return True
         start = time.perf_counter()
         try:
-            answer = hint.hint(entry.pod, old, new)
-            label = "Queue" if answer is QueueingHint.QUEUE else "QueueSkip"
-        except Exception:
+            result = QueueingHint(hint.hint(entry.pod, old, new))
+            label = "Queue" if result is QueueingHint.QUEUE else "QueueSkip"
+        except Exception as exc:
             # A hint that fails must not leave the pod stuck: it is tried again.
-            log.exception("Hint of plugin %s failed for pod %s on event %s", plugin, entry.pod.key, event.label)
-            answer, label = QueueingHint.QUEUE, "Error"
+            self._errors.report(plugin, "QueueingHint", entry.pod, exc)
+            result, label = QueueingHint.QUEUE, "Error"
         self._observe(plugin, event.label, label, time.perf_counter() - start)
-        return answer is QueueingHint.QUEUE
+        return result is QueueingHint.QUEUE
 
 
-def _is_meant(new: object, entry: QueuedPod) -> bool:
-    """Whether an event about everything is about this pod: with a pod it is meant for that one, with a profile for its.
-
-    Without either it is meant for all.
-    """
+def _applies_to(new: object, entry: QueuedPod) -> bool:
+    """Return whether a wildcard event applies to a pod. Its object may limit it to one pod or profile."""
     if isinstance(new, OfProfile):
         return new.name == entry.pod.scheduler_name
     return new is None or (isinstance(new, PodInfo) and new.uid == entry.pod.uid)

@@ -1,15 +1,14 @@
-"""What happened to a pod in the queue, in a bounded list: for whoever asks why it waits, or waited."""
+"""A bounded history of each pod's moves in the queue, for explanations."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, Protocol
 
 import msgspec
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from scheduler.queue.entry import QueuedPod
 
 ADDED: Final = "Added"
 GATED: Final = "Gated"
@@ -18,23 +17,22 @@ POPPED: Final = "Popped"
 FAILED: Final = "Failed"
 WOKEN: Final = "Woken"
 KEPT: Final = "Kept"
-"""A hint was asked, and said no."""
+"""A hint returned Skip."""
 BACKOFF_OVER: Final = "BackoffOver"
 FLUSHED: Final = "Flushed"
 BOUND: Final = "Bound"
 DELETED: Final = "Deleted"
-"""The pod is gone, or somebody else has bound it."""
+"""The pod was deleted, or bound by another client."""
 
 LIMIT: Final = 32
-"""Entries kept of a pod; the first one and the newest ones stay."""
+"""The maximum entries per pod. The first and the newest are retained."""
 
 
 class HistoryEntry(msgspec.Struct, gc=False):
-    """One thing that happened, or `count` equal ones in a row.
+    """One occurrence, or `count` consecutive equal ones from `time` to `until` (seconds on the queue's clock).
 
-    `time` is the first, `until` the last of them, in seconds of the queue's clock. `event`: the cluster event that was
-    the occasion; `object`: what that was about, the last one of several; `plugin`: whose hint, gate or refusal decided;
-    `queue`: where the pod went.
+    `event` is the triggering cluster event and `object` its latest object. `plugin` made the decision, and `queue` is
+    the pod's destination.
     """
 
     what: str
@@ -47,11 +45,11 @@ class HistoryEntry(msgspec.Struct, gc=False):
     until: float = 0.0
 
     def is_like(self, what: str, event: str, plugin: str, queue: str) -> bool:
-        """Whether such a thing would be the same once more."""
+        """Return whether an occurrence repeats this entry."""
         return self.what == what and self.event == event and self.plugin == plugin and self.queue == queue
 
-    def go_on(self, until: float, about: str, count: int = 1) -> None:
-        """The same once more, or `count` times more."""
+    def extend(self, until: float, about: str, count: int = 1) -> None:
+        """Add `count` repetitions."""
         self.count += count
         self.until = until
         self.object = about
@@ -75,25 +73,25 @@ class QueueHistory:
         plugin: str = "",
         queue: str = "",
     ) -> None:
-        """Something happened; what equals the last entry is merged with it."""
+        """Record an occurrence, merging it with the last entry if they are equal."""
         entries = self.entries
         if entries:
             last = entries[-1]
             if last.is_like(what, event, plugin, queue):
-                last.go_on(now, about)
+                last.extend(now, about)
                 return
         entries.append(HistoryEntry(what, now, event, about, plugin, queue))
         if len(entries) > LIMIT:
             del entries[1]
 
     def extend(self, entries: Sequence[HistoryEntry]) -> None:
-        """Append entries that are from now on its own; the first is merged with an equal last one."""
+        """Append entries and take ownership of them. The first is merged with an equal last entry."""
         if not entries:
             return
         first, *others = entries
         last = self.entries[-1] if self.entries else None
         if last is not None and last.is_like(first.what, first.event, first.plugin, first.queue):
-            last.go_on(first.until or first.time, first.object, first.count)
+            last.extend(first.until or first.time, first.object, first.count)
             self.entries += others
         else:
             self.entries += entries
@@ -101,11 +99,10 @@ class QueueHistory:
             del self.entries[1 : len(self.entries) - LIMIT + 1]
 
 
-class KeptEvents:
-    """The events after which a group of pods stayed where it was, counted once for all of them: hints had nothing for
-    them, or the same plugin holds all of them back still.
+class SkippedEvents:
+    """Events that did not move a group of pods, because hints skipped them or the pods stayed gated.
 
-    A pod that joins notes the `position`, and what is `since` then is its own.
+    They are recorded once per group. A pod stores `position` when it joins, and reads its part with `since`.
     """
 
     __slots__ = ("_runs", "position")
@@ -113,15 +110,15 @@ class KeptEvents:
     def __init__(self) -> None:
         self.position = 0
         self._runs: list[tuple[int, HistoryEntry]] = []
-        """With the position after each run."""
+        """Runs of equal events, each with its end position."""
 
     def note(self, what: str, now: float, *, event: str, about: str = "", plugin: str, queue: str = "") -> None:
-        """An event did not help."""
+        """Record a skipped event."""
         self.position += 1
         if self._runs:
             last = self._runs[-1][1]
             if last.is_like(what, event, plugin, queue):
-                last.go_on(now, about)
+                last.extend(now, about)
                 self._runs[-1] = self.position, last
                 return
         self._runs.append((self.position, HistoryEntry(what, now, event, about, plugin, queue)))
@@ -129,7 +126,7 @@ class KeptEvents:
             del self._runs[0]
 
     def since(self, position: int, joined: float) -> list[HistoryEntry]:
-        """What was noted since a position, which was passed at the time `joined`."""
+        """Return the entries after a position, which was current at the time `joined`."""
         found = []
         for end, run in self._runs:
             if end <= position:
@@ -140,8 +137,12 @@ class KeptEvents:
         return found
 
 
+class _WithHistory(Protocol):
+    history: QueueHistory | None
+
+
 def note(
-    entry: QueuedPod,
+    entry: _WithHistory,
     what: str,
     now: float,
     *,
@@ -150,13 +151,13 @@ def note(
     plugin: str = "",
     queue: str = "",
 ) -> None:
-    """Something happened to a waiting pod, if its history is kept."""
+    """Add to a pod's history, if it has one."""
     if entry.history is not None:
         entry.history.note(what, now, event=event, about=about, plugin=plugin, queue=queue)
 
 
 def described(item: object) -> str:
-    """The object that an event is about: its name, with its namespace if it has one."""
+    """Return the name of an event's object, with its namespace if it has one."""
     key = getattr(item, "key", None)
     if isinstance(key, str):
         return key

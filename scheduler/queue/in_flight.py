@@ -1,4 +1,4 @@
-"""What happened while pods were being scheduled: replayed for those that come back (backend/queue/active_queue.go)."""
+"""Records events during scheduling attempts, to replay them for pods that fail (backend/queue/active_queue.go)."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ class InFlight:
 
     def __init__(self) -> None:
         self.seen: set[str] = set()
-        """The labels of all events that were ever kept."""
+        """The labels of all events ever recorded."""
         self._pods: dict[str, tuple[int, QueuedPod]] = {}
         self._events: list[ObservedEvent] = []
         self._start = 0
@@ -33,14 +33,14 @@ class InFlight:
         return uid in self._pods
 
     def add(self, entry: QueuedPod) -> bool:
-        """Begin to keep events for a pod; False if that is so already."""
+        """Start recording events for a pod. Return False if it is already in flight."""
         if entry.pod.uid in self._pods:
             return False
         self._pods[entry.pod.uid] = (self._start + len(self._events), entry)
         return True
 
     def observe(self, event: ClusterEvent, old: object, new: object) -> None:
-        """Note an event, if any pod is in flight."""
+        """Record an event if any pod is in flight."""
         if self._pods:
             self._events.append(ObservedEvent(event, old, new))
             self.seen.add(event.label)
@@ -73,5 +73,5 @@ class InFlight:
         return [entry for _, entry in self._pods.values()]
 
     def counts(self) -> Mapping[str, int]:
-        """Events kept, by label."""
+        """Count the stored events by label."""
         return Counter(observed.event.label for observed in self._events)

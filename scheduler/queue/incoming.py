@@ -1,4 +1,4 @@
-"""What comes into which queue, and by which event: the names of events of the queue's own, and the metrics."""
+"""The queue's internal events, and the metrics for pods that enter a sub-queue."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ class Incoming:
         self._entities: dict[tuple[str, str], CounterSeries] = {}
 
     def count(self, place: str, event: str, strategy: Strategy | None, pods: int = 1) -> None:
-        """Pods came to `place`. They count as entities, too, unless they went just where the strategy sent them."""
+        """Count pods that entered `place`. They also count as entities, unless it is the strategy's destination."""
         series = self._pods.get((place, event))
         if series is None:
             series = self._pods[place, event] = self._metrics.queue_incoming_pods.labels(place, event)

@@ -1,4 +1,4 @@
-"""Where a pod goes that is to be tried again, or to wait (moveToActiveQ and moveToBackoffQ in scheduling_queue.go)."""
+"""Moves pods between sub-queues (moveToActiveQ and moveToBackoffQ in scheduling_queue.go)."""
 
 from __future__ import annotations
 
@@ -19,18 +19,19 @@ if TYPE_CHECKING:
     from scheduler.queue.heap import PodHeap
     from scheduler.queue.hints import Strategy
     from scheduler.queue.incoming import Incoming
-    from scheduler.queue.parked import ParkedGroup
+    from scheduler.queue.unschedulable import UnschedulableGroup
 
     Moves = tuple[Strategy, str, list[QueuedPod]]
-    """By what, by whose hint, and which pods are to be moved."""
-    Held = tuple[ParkedGroup, Strategy]
-    """A group of which a gate holds back all that are not moved, and the strategy that these would be moved by."""
+    """(strategy, deciding plugin, pods to move)."""
+    Held = tuple[UnschedulableGroup, Strategy]
+    """A group whose remaining pods stay gated, and the strategy that would have moved them."""
 
 
 class Placement(QueueContents):
-    """Puts pods where they belong, asks the gates on the way, and counts what comes in where.
+    """Moves pods between sub-queues, runs PreEnqueue, and counts arrivals.
 
-    `clock` gives seconds since the epoch; with `pop_early` pods in backoff may be popped, so gates are asked before.
+    `clock` returns seconds since the epoch. With `pop_early`, pods may be popped from backoff, so PreEnqueue runs
+    before they enter it.
     """
 
     def __init__(
@@ -52,9 +53,9 @@ class Placement(QueueContents):
         self._ready = asyncio.Event()
 
     def _requeue(self, entry: QueuedPod, strategy: Strategy, event: str) -> str:
-        """Put a pod where a strategy says; the name of the queue it ended up in."""
+        """Move a pod according to a strategy, and return the name of its new queue."""
         if strategy == SKIP:
-            self._park(entry, event, strategy)
+            self._mark_unschedulable(entry, event, strategy)
             return "unschedulable"
         if strategy == QUEUE_AFTER_BACKOFF and self._backoff.is_backing_off(entry):
             return "backoff" if self._move_to_backoff(entry, event, strategy) else "unschedulable"
@@ -64,12 +65,12 @@ class Placement(QueueContents):
         self, entry: QueuedPod, event: str, strategy: Strategy | None, *, from_backoff: bool = False
     ) -> bool:
         if not (from_backoff and self._pop_early):
-            self._gates.ask(entry)
-        if self._held_back(entry, event, strategy):
+            self._gates.run_pre_enqueue(entry)
+        if self._store_if_gated(entry, event, strategy):
             return False
         if entry.first_attempt is None:
             entry.first_attempt = self._clock()
-        self._parked.remove(entry.name)
+        self._unschedulable.remove(entry.name)
         entry.woken_by = event
         self._active.push(entry)
         self._incoming.count("active", event, strategy)
@@ -78,10 +79,10 @@ class Placement(QueueContents):
 
     def _move_to_backoff(self, entry: QueuedPod, event: str, strategy: Strategy) -> bool:
         if self._pop_early:
-            self._gates.ask(entry)
-            if self._held_back(entry, event, strategy):
+            self._gates.run_pre_enqueue(entry)
+            if self._store_if_gated(entry, event, strategy):
                 return False
-        self._parked.remove(entry.name)
+        self._unschedulable.remove(entry.name)
         entry.woken_by = event
         self._backoff.push(entry)
         self._incoming.count("backoff", event, strategy)
@@ -89,19 +90,19 @@ class Placement(QueueContents):
             self._ready.set()
         return True
 
-    def _held_back(self, entry: QueuedPod, event: str, strategy: Strategy | None) -> bool:
+    def _store_if_gated(self, entry: QueuedPod, event: str, strategy: Strategy | None) -> bool:
         if entry.gated:
             note(entry, history.GATED, self._clock(), event=event, plugin=entry.gating_plugin, queue="gated")
             entry.flushed = False
             self._note_rejectors(entry)
-            self._park(entry, event, strategy)
+            self._mark_unschedulable(entry, event, strategy)
         return entry.gated
 
     def _move_groups(self, moves: list[Moves], held: list[Held], event: str, about: str) -> None:
-        """Put parked pods where they belong; note of those that a gate still holds back that it was asked."""
+        """Requeue unschedulable pods, and record the event for groups that stay gated."""
         for _, _, entries in moves:
             for entry in entries:
-                self._parked.remove(entry.name)
+                self._unschedulable.remove(entry.name)
         for members, strategy in held:
             if members:
                 self._stay_gated(members, strategy, event)
@@ -112,14 +113,14 @@ class Placement(QueueContents):
                 if not entry.gated:
                     note(entry, history.WOKEN, now, event=event, about=about, plugin=decider, queue=place)
 
-    def _stay_gated(self, members: ParkedGroup, strategy: Strategy, event: str) -> None:
-        """What `_held_back` does with each pod of a group, noted once for all: one plugin still holds them back."""
+    def _stay_gated(self, members: UnschedulableGroup, strategy: Strategy, event: str) -> None:
+        """Do the bookkeeping of `_store_if_gated` once for a whole group that stays gated."""
         first = next(iter(members.values()))
         if first.history is not None:
             members.kept.note(history.GATED, self._clock(), event=event, plugin=first.gating_plugin, queue="gated")
         self._note_rejectors(first)
         self._incoming.count("unschedulable", event, strategy, len(members))
 
-    def _park(self, entry: QueuedPod, event: str, strategy: Strategy | None) -> None:
-        if self._parked.add(entry):
+    def _mark_unschedulable(self, entry: QueuedPod, event: str, strategy: Strategy | None) -> None:
+        if self._unschedulable.add(entry):
             self._incoming.count("unschedulable", event, strategy)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import logging
 import time
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from scheduler.framework.events import OfProfile
 from scheduler.queue import history, incoming
@@ -18,6 +18,8 @@ from scheduler.queue.heap import PodHeap
 from scheduler.queue.hints import QUEUE_AFTER_BACKOFF, QUEUE_IMMEDIATELY, SKIP, HintMap, Strategy, is_wildcard, matches
 from scheduler.queue.history import described, note
 from scheduler.queue.placement import Placement
+from scheduler.queue.plugin_errors import PluginErrors, guarded_sort_key
+from scheduler.queue.write_barrier import WriteBarrier
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Mapping
@@ -25,7 +27,7 @@ if TYPE_CHECKING:
     from scheduler.cache.nominations import Nominations
     from scheduler.cache.pods import PodInfo
     from scheduler.framework.events import ClusterEvent
-    from scheduler.framework.profile import Profile
+    from scheduler.framework.runtime.profile import Profile
     from scheduler.metrics.scheduler_metrics import SchedulerMetrics
     from scheduler.queue.placement import Held, Moves
 
@@ -33,11 +35,11 @@ log = logging.getLogger(__name__)
 
 
 class SchedulingQueue(Placement):
-    """Active, backing off, unschedulable and gated pods of all profiles.
+    """The active, backoff, unschedulable and gated pods of all profiles.
 
-    `clock` gives seconds since the epoch. With `pop_early` (gate SchedulerPopFromBackoffQ) pods in backoff are popped
-    when nothing else is active. After `longest_unschedulable` seconds a pod is tried again without a reason. With
-    `histories` it is kept what happens to each pod.
+    `clock` returns seconds since the epoch. With `pop_early` (SchedulerPopFromBackoffQ), pods are popped from backoff
+    when none is active. After `longest_unschedulable` seconds a pod is retried without an event. `histories` enables
+    per-pod histories.
     """
 
     def __init__(
@@ -56,22 +58,23 @@ class SchedulingQueue(Placement):
         self._nominations = nominations
         self.longest_unschedulable = longest_unschedulable
         self._histories = histories
-        sort = next(iter(profiles.values())).queue_sort[0]
-
-        def sort_key(entry: QueuedPod) -> Any:
-            return sort.sort_key(entry.pod, entry.timestamp)
+        self.write_barrier = WriteBarrier(self._ready_pods, self.wake)
+        self.plugin_errors = PluginErrors(metrics)
+        sort_key = guarded_sort_key(next(iter(profiles.values())).queue_sort[0], self.plugin_errors)
 
         def observe(plugin: str, event: str, hint: str, seconds: float) -> None:
             metrics.queueing_hint_execution_duration.labels(plugin, event, hint).observe(seconds)
 
-        self.hints = HintMap(profiles.values(), observe)
+        self.on_profile_change: Callable[[], None] = lambda: None
+        """Called before any plugin of a changed profile runs."""
+        self.hints = HintMap(profiles.values(), observe, self.plugin_errors)
         backoff = BackoffQueue(
             initial=initial_backoff, maximum=maximum_backoff, clock=clock, sort_key=sort_key, windows=pop_early
         )
         super().__init__(
             PodHeap(sort_key),
             backoff,
-            Gates(profiles, metrics),
+            Gates(profiles, metrics, self.plugin_errors),
             incoming.Incoming(metrics),
             self.hints.kind_of,
             clock=clock,
@@ -86,15 +89,18 @@ class SchedulingQueue(Placement):
         """The time by the queue's clock."""
         return self._clock()
 
-    # taking pods out
+    # popping
 
     @property
     def ready(self) -> bool:
         """Whether `pop` would give a pod."""
-        return bool(len(self._active) or (self._pop_early and self._backoff.early))
+        return self._ready_pods() > 0 and not self.write_barrier.blocks()
+
+    def _ready_pods(self) -> int:
+        return len(self._active) + (self._backoff.early if self._pop_early else 0)
 
     async def wait(self) -> None:
-        """Until there is a pod to pop, or somebody calls `wake`."""
+        """Wait until a pod can be popped or `wake` is called."""
         self._ready.clear()
         if not self.ready:
             await self._ready.wait()
@@ -104,7 +110,9 @@ class SchedulingQueue(Placement):
         self._ready.set()
 
     def pop(self) -> QueuedPod | None:
-        """Take out the next pod to be tried, None if there is none. `done` or `add_unschedulable` must follow."""
+        """Pop the next pod, or return None. `done` or `add_unschedulable` must follow."""
+        if self.write_barrier.blocks():
+            return None
         while True:
             entry = self._active.pop()
             event = ""
@@ -123,18 +131,18 @@ class SchedulingQueue(Placement):
             log.error("Pod %s is tracked in several places of the scheduler; discarding the one popped", entry.pod.key)
 
     def done(self, uid: str) -> None:
-        """The pod won't come back from this attempt: its in-flight events are no longer needed."""
+        """Release the in-flight events of a pod that will not be requeued."""
         self._in_flight.done(uid)
 
     def bound(self, entry: QueuedPod) -> None:
-        """A pod that was popped is bound, and does not come back."""
+        """Record in a popped pod's history that it is bound."""
         if entry.history is not None:
             entry.history.note(history.BOUND, self._clock())
 
-    # putting pods in
+    # adding and updating
 
     def add(self, pod: PodInfo) -> None:
-        """A new pod to schedule."""
+        """Add a new pod."""
         now = self._clock()
         entry = QueuedPod(pod=pod, timestamp=now, added=now)
         if self._histories:
@@ -144,7 +152,7 @@ class SchedulingQueue(Placement):
         self._move_to_active(entry, incoming.UNSCHEDULED_POD_ADD.label, None)
 
     def update(self, old: PodInfo, new: PodInfo, events: Iterable[ClusterEvent]) -> None:
-        """A pod that waits changed itself; `events` say how, as changes of a TargetPod."""
+        """Update a waiting pod. `events` describe the changes as TargetPod events."""
         if new.uid in self._in_flight:
             for event in events:
                 self._in_flight.observe(event, old, new)
@@ -156,12 +164,12 @@ class SchedulingQueue(Placement):
                 self._renew(entry, new)
                 holder.push(entry)
                 return
-        entry = self._parked.get(name)
+        entry = self._unschedulable.get(name)
         if entry is None:
             self.add(new)
             return
         self._renew(entry, new)
-        self._parked.add(entry)
+        self._unschedulable.add(entry)
         for event in events:
             strategy = self.hints.strategy(entry, event, old, new)
             decider = self.hints.decider
@@ -173,10 +181,9 @@ class SchedulingQueue(Placement):
                 return
 
     def add_unschedulable(self, entry: QueuedPod) -> None:
-        """A popped pod could not be placed: it waits for its backoff, or until something happens that may help.
+        """Requeue a pod after a failed attempt, to wait for its backoff or a relevant event.
 
-        `unschedulable_plugins` and `pending_plugins` say who turned it down; none means that the attempt failed. Raises
-        ValueError if a pod of its name is in the queue already.
+        An entry without rejecting plugins counts as an error. Raises ValueError if its name is already queued.
         """
         try:
             if place := self.place_of(entry.name):
@@ -197,31 +204,31 @@ class SchedulingQueue(Placement):
             self._in_flight.done(entry.pod.uid)
 
     def delete(self, pod: PodInfo) -> None:
-        """A pod is gone, or was bound by somebody else."""
+        """Remove a pod that was deleted, or bound by another client."""
         self._nominations.remove(pod.uid)
         name = (pod.namespace, pod.name)
-        entry = self._active.remove(name) or self._backoff.remove(name) or self._parked.remove(name)
+        entry = self._active.remove(name) or self._backoff.remove(name) or self._unschedulable.remove(name)
         if entry is not None:
             note(entry, history.DELETED, self._clock())
 
     def activate(self, names: Iterable[tuple[str, str]]) -> None:
-        """Let pods (namespace, name) be tried at once that are unschedulable or back off.
+        """Move unschedulable or backoff pods, given as (namespace, name), to the active queue.
 
-        One that is being scheduled is tried again as soon as it may, should it come back.
+        A pod in flight is retried as soon as possible if its attempt fails.
         """
         for name in names:
-            parked = self._parked.get(name)
-            entry = parked or self._backoff.remove(name)
+            unschedulable = self._unschedulable.get(name)
+            entry = unschedulable or self._backoff.remove(name)
             if entry is not None and self._move_to_active(
-                entry, incoming.FORCE_ACTIVATE.label, None, from_backoff=parked is None
+                entry, incoming.FORCE_ACTIVATE.label, None, from_backoff=unschedulable is None
             ):
                 note(entry, history.ACTIVATED, self._clock(), event=incoming.FORCE_ACTIVATE.label, queue="active")
                 continue
-            flying = self._in_flight.find(name)
-            if flying is not None:
-                self._in_flight.observe(incoming.FORCE_ACTIVATE, None, flying.pod)
+            in_flight = self._in_flight.find(name)
+            if in_flight is not None:
+                self._in_flight.observe(incoming.FORCE_ACTIVATE, None, in_flight.pod)
 
-    # what happens around
+    # cluster events and timers
 
     def move_all(
         self,
@@ -231,21 +238,21 @@ class SchedulingQueue(Placement):
         *,
         only: Callable[[PodInfo], bool] | None = None,
     ) -> None:
-        """Something happened: try the pods again that it may help. Costs by groups of pods alike, not by pods."""
+        """Requeue the pods that an event may help. Hints run once per group of equivalent pods."""
         wildcard = is_wildcard(event)
         if not wildcard and not self.hints.hints(event):
             return
         moves: list[Moves] = []
         held: list[Held] = []
-        for members in self._parked.groups():
+        for members in self._unschedulable.groups():
             first = next(iter(members.values()))
             if first.gated and not wildcard and not any(matches(hint, event) for hint in first.gating_events):
                 continue
             strategy = self.hints.strategy(first, event, old, new)
             decider = self.hints.decider
             if strategy != SKIP:
-                asked = first.gated and only is None and self._pop_early  # then gates are asked wherever pods would go
-                chosen = self._gates.let_go(members) if asked else None
+                asked = first.gated and only is None and self._pop_early  # PreEnqueue runs for any destination
+                chosen = self._gates.ungated_pods(members) if asked else None
                 if chosen is None:
                     chosen = [entry for entry in members.values() if only is None or only(entry.pod)]
                 else:
@@ -259,11 +266,12 @@ class SchedulingQueue(Placement):
         self._in_flight.observe(event, old, new)
 
     def change_profile(self, profile: Profile) -> None:
-        """A profile has other plugins, or other weights, from now on; the mapping of profiles has it already.
+        """Apply a changed profile, which must already be in the profile mapping.
 
-        Its pods are tried again, each after its backoff: what turned them down may be gone. That goes for those behind
-        gates as well. Those that are about to be tried are asked for by the gates that there are now.
+        Its unschedulable and gated pods are retried after their backoff. Pods that could be popped go through the new
+        PreEnqueue plugins.
         """
+        self.on_profile_change()
         self.hints.set(profile)
 
         def concerned(pod: PodInfo) -> bool:
@@ -272,27 +280,27 @@ class SchedulingQueue(Placement):
         event = incoming.PROFILE_UPDATE
         for holder in (self._active, self._backoff) if self._pop_early else (self._active,):
             for entry in [entry for entry in holder if concerned(entry.pod)]:
-                self._gates.ask(entry)
+                self._gates.run_pre_enqueue(entry)
                 if entry.gated:
                     holder.remove(entry.name)
-                    self._held_back(entry, event.label, None)
+                    self._store_if_gated(entry, event.label, None)
         self.move_all(event, None, OfProfile(profile.name), only=concerned)
 
     def flush_backoff(self) -> None:
-        """Let the pods be tried whose backoff is over; called once a second."""
+        """Activate the pods whose backoff has expired. Called once a second."""
         for entry in self._backoff.pop_finished():
             if self._move_to_active(entry, incoming.BACKOFF_COMPLETE, None, from_backoff=True):
                 note(entry, history.BACKOFF_OVER, self._clock(), event=incoming.BACKOFF_COMPLETE, queue="active")
 
     def flush_unschedulable(self) -> None:
-        """Let the pods be tried that have been unschedulable for too long; called twice a minute."""
+        """Requeue the pods that have been unschedulable for too long. Called twice a minute."""
         now = self._clock()
         too_old = now - self.longest_unschedulable
-        late = [entry for entry in self._parked if max(entry.timestamp, entry.flushed_at) < too_old]
+        late = [entry for entry in self._unschedulable if max(entry.timestamp, entry.flushed_at) < too_old]
         for entry in late:
             entry.flushed = True
             entry.flushed_at = now
-            self._parked.remove(entry.name)
+            self._unschedulable.remove(entry.name)
             event = incoming.UNSCHEDULABLE_TIMEOUT.label
             place = self._requeue(entry, QUEUE_AFTER_BACKOFF, event)
             if not entry.gated:

@@ -1,8 +1,8 @@
-"""Authentication and authorization of requests, in the order and with the outcomes of k8s.io/apiserver.
+"""Authenticates and authorizes requests in the same order, and with the same outcomes, as k8s.io/apiserver.
 
-Client certificate, then bearer token, then anonymous; privileged groups, then paths open to all, then the API
-server. Nobody to ask means no: with no authorizer only those groups and paths pass. What a front proxy
-asserts in headers (--requestheader-*) is not taken over: such a request counts as the proxy's own.
+Authentication tries the client certificate, then the bearer token, then anonymous. Authorization checks privileged
+groups, then always-allowed paths, then the API server; without an authorizer, other requests are denied. Front proxy
+headers (--requestheader-*) are ignored, so such a request has the proxy's identity.
 """
 
 from __future__ import annotations
@@ -18,12 +18,18 @@ from scheduler.server.identity import (
     AuthenticationError,
     Authorizer,
     Decision,
+    ResourceAuthorizer,
     TokenReviewer,
     User,
 )
+from scheduler.server.impersonation import requested_impersonation
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable, Mapping
+
+
+class ImpersonationError(Exception):
+    """The impersonation that a request asks for is malformed or not permitted: the response is 403."""
 
 
 class Authentication:
@@ -48,10 +54,10 @@ class Authentication:
 
 
 class Authorization:
-    """Decides whether a request may go on.
+    """Decides whether a request is allowed.
 
-    `paths` are open to everybody; one that ends in * is a prefix, a leading / may be left out. Raises
-    ValueError for a * elsewhere.
+    `paths` are always allowed. A trailing * marks a prefix, and the leading / is optional. Raises ValueError for a *
+    elsewhere.
     """
 
     def __init__(self, groups: Collection[str], paths: Iterable[str], delegate: Authorizer | None) -> None:
@@ -75,6 +81,26 @@ class Authorization:
         if self._delegate is None:
             return Decision(allowed=False)
         return await self._delegate.authorize(user, verb, path)
+
+    async def may_get(self, user: User, path: str) -> bool:
+        """Return whether `user` may read `path`. Raises AuthorizationError."""
+        return (await self.decide(user, "get", path)).allowed
+
+    async def effective_user(self, caller: User, headers: Iterable[tuple[str, str]]) -> User:
+        """Return the user that `caller` impersonates, else `caller`. Raises ImpersonationError, AuthorizationError."""
+        try:
+            requested = requested_impersonation(headers)
+        except ValueError as exc:
+            raise ImpersonationError(str(exc)) from exc
+        if requested is None:
+            return caller
+        if self._groups.isdisjoint(caller.groups):
+            if not isinstance(self._delegate, ResourceAuthorizer):
+                raise ImpersonationError("impersonation needs a scheduler with --authorization-kubeconfig")
+            for resource in requested.required:
+                if not (await self._delegate.authorize_resource(caller, "impersonate", resource)).allowed:
+                    raise ImpersonationError(f"cannot impersonate {resource.resource} {resource.name!r}")
+        return _with_group(requested.user)
 
     def _is_open(self, path: str) -> bool:
         name = path.removeprefix("/")

@@ -1,4 +1,4 @@
-"""The certificate to serve with: from files, from a directory, or self-signed."""
+"""Loads the serving certificate from files or a directory, or generates a self-signed one."""
 
 from __future__ import annotations
 

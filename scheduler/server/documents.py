@@ -1,4 +1,4 @@
-"""JSON answers of any size: encoded once, compared by tag, compressed in slices between which other work runs."""
+"""Sends JSON responses with an ETag, encoding once and compressing in slices so that other tasks can run."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What is served at which path, given where it comes from."""
+"""Maps URL paths to handlers."""
 
 from __future__ import annotations
 
@@ -25,6 +25,8 @@ Handler = Callable[[web.BaseRequest], Awaitable[web.StreamResponse]]
 READ_METHODS = ("GET", "HEAD")
 USER = web.RequestKey("user", User)
 """Where a handler finds who sent the request."""
+MAY_GET: web.RequestKey[Callable[[str], Awaitable[bool]]] = web.RequestKey("may_get")
+"""Where a handler finds a check of whether the caller may read another path."""
 
 
 def _nothing() -> Iterable[bytes]:
@@ -134,11 +136,11 @@ def _resources(endpoints: Endpoints) -> Handler:
         except ConnectionError:
             raise
         except Exception as error:
-            # The status is sent: only a connection that breaks off tells the client that this is not all.
+            # The status is already sent, so only an aborted connection signals an incomplete response.
             _log.exception("%s failed", request.path)
             if request.transport is not None:
                 request.transport.abort()
-            raise ConnectionAbortedError("the answer broke off") from error
+            raise ConnectionAbortedError("the response was interrupted") from error
         await answer.write_eof()
         return answer
 

@@ -1,6 +1,7 @@
-"""The decisions API: what there is at which path below /explain/v1, and how a request is read.
+"""Routes and parses requests to the decisions API under /explain/v1.
 
-Who may read it is decided before a request comes here, by path as for /metrics.
+Requests are already authorized by path, as for /metrics. A caller may be limited to the pods of some namespaces, so
+responses under /pods and /podgroups are redacted.
 """
 
 from __future__ import annotations
@@ -10,10 +11,13 @@ import re
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final, Protocol, TypeAlias
+from typing import TYPE_CHECKING, Final, Protocol, TypeAlias, TypeVar, runtime_checkable
 
+from scheduler.api.selector_text import selector_from_text
+from scheduler.api.selectors import EVERYTHING, Selector, SelectorError
 from scheduler.server import documents, openapi
-from scheduler.server.endpoints import USER
+from scheduler.server.endpoints import MAY_GET, USER
+from scheduler.server.redaction import redacted
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -25,14 +29,18 @@ if TYPE_CHECKING:
         Decision,
         Evaluation,
         Found,
+        GroupExplanation,
         NodeComparison,
         NodePods,
         NodesView,
         Overview,
         Pending,
         PodView,
+        QueueList,
         SummaryPage,
     )
+
+T = TypeVar("T")
 
 ROOT: Final = "/explain/v1"
 LEADER_HEADER: Final = "Berth-Leader"
@@ -62,7 +70,7 @@ class Choice:
 
 
 class Provider(Protocol):
-    """Who knows the answers: the scheduler of this process. None stands for what is not known."""
+    """The API's data source: this process's scheduler. Methods return None for unknown objects."""
 
     @property
     def leads(self) -> bool:
@@ -98,8 +106,8 @@ class Provider(Protocol):
         """What would be decided on a pod now; takes turns with scheduling."""
         ...
 
-    def pending(self) -> Pending:
-        """All waiting pods by cause."""
+    def pending(self, selector: Selector = EVERYTHING) -> Pending:
+        """Return the waiting pods that match `selector`, by cause."""
         ...
 
     def nodes(self) -> NodesView:
@@ -115,8 +123,26 @@ class Provider(Protocol):
         ...
 
 
+@runtime_checkable
+class GroupProvider(Protocol):
+    """The data source of the Volcano routes, which a `Provider` may also be."""
+
+    @property
+    def has_groups(self) -> bool:
+        """Whether a Volcano profile is configured."""
+        ...
+
+    async def queues(self) -> QueueList:
+        """Return all queues."""
+        ...
+
+    async def pod_group(self, namespace: str, name: str) -> GroupExplanation | None:
+        """Explain a group with dry-run sessions. Return None if it is unknown."""
+        ...
+
+
 class ExplainError(Exception):
-    """A request that can't be answered: HTTP status, a code for programs, and what to do."""
+    """A failed request: HTTP status, machine-readable code, and a message that says what to do."""
 
     def __init__(self, status: int, code: str, what: str, headers: Mapping[str, str] | None = None) -> None:
         super().__init__(what)
@@ -147,6 +173,8 @@ class ExplainApi:
             ("decisions", "*", "comparison"): self._comparison,
             ("pods", "*", "*"): self._pod,
             ("pods", "*", "*", "evaluation"): self._evaluation,
+            ("podgroups", "*", "*"): self._pod_group,
+            ("queues",): self._queues,
             ("pending",): self._pending,
             ("nodes",): self._nodes,
             ("nodes", "*"): self._node,
@@ -154,7 +182,7 @@ class ExplainApi:
         }
 
     async def handle(self, request: web.BaseRequest) -> web.StreamResponse:
-        """Answer a request whose sender may read this path."""
+        """Handle an authorized request."""
         leader = {LEADER_HEADER: str(self._provider.leads).lower()}
         parts = tuple(request.path.removeprefix(f"{ROOT}/").split("/"))
         if parts == ("openapi.json",):
@@ -162,12 +190,16 @@ class ExplainApi:
         try:
             handler, arguments = self._route(parts)
             if not self._provider.synced:
-                what = "this scheduler is still reading the cluster: ask again in a moment"
+                what = "this scheduler is still reading the cluster: retry shortly"
                 raise ExplainError(503, "notReady", what, _RETRY)
             view = await handler(request, arguments)
-        except ExplainError as problem:
-            headers = {**leader, **problem.headers}
-            return documents.error(problem.status, problem.code, str(problem), headers=headers)
+            if parts[0] in ("pods", "podgroups") and not await request[MAY_GET](f"{ROOT}/pods/*"):
+                view = await redacted(
+                    view, "/".join(arguments), lambda namespace: request[MAY_GET](f"{ROOT}/pods/{namespace}/*")
+                )
+        except ExplainError as exc:
+            headers = {**leader, **exc.headers}
+            return documents.error(exc.status, exc.code, str(exc), headers=headers)
         return await documents.document(request, view, headers=leader)
 
     def _route(self, parts: tuple[str, ...]) -> tuple[Handler, tuple[str, ...]]:
@@ -190,7 +222,7 @@ class ExplainApi:
         number = _number("the id of a decision", arguments[0])
         found = self._provider.decision(number)
         if found is None:
-            what = f"decision {number} is not known (any more): {ROOT}/decisions lists those that are"
+            what = f"decision {number} is unknown or no longer stored: {ROOT}/decisions lists the stored ones"
             raise ExplainError(404, "unknownDecision", what)
         return found
 
@@ -199,7 +231,7 @@ class ExplainApi:
         number = _number("the id of a decision", arguments[0])
         found = self._provider.comparison(number, _name(other) if other else "")
         if found is None:
-            what = f"decision {number} is not known (any more), chose no node, or knows no other one called {other!r}"
+            what = f"decision {number} is not stored, chose no node, or has no other node named {other!r}"
             raise ExplainError(404, "nothingToCompare", what)
         return found
 
@@ -214,20 +246,47 @@ class ExplainApi:
     async def _evaluation(self, request: web.BaseRequest, arguments: tuple[str, ...]) -> Evaluation:
         _parameters(request)
         namespace, name = map(_name, arguments)
-        with self._turn(request[USER].name):
-            try:
-                async with asyncio.timeout(self._patience):
-                    found = await self._provider.evaluate(namespace, name)
-            except TimeoutError:
-                what = f"the evaluation took longer than {self._patience:g} s and was given up: ask again later"
-                raise ExplainError(504, "tooSlow", what) from None
+        found = await self._bounded(request, lambda: self._provider.evaluate(namespace, name))
         if found is None:
             raise _unknown_pod(namespace, name)
         return found
 
-    async def _pending(self, request: web.BaseRequest, _: tuple[str, ...]) -> Pending:
+    async def _pod_group(self, request: web.BaseRequest, arguments: tuple[str, ...]) -> GroupExplanation:
         _parameters(request)
-        return self._provider.pending()
+        namespace, name = map(_name, arguments)
+        found = await self._bounded(request, lambda: self._groups().pod_group(namespace, name))
+        if found is None:
+            what = f"the scheduler has no PodGroup {namespace}/{name}: check its namespace and its pods' schedulerName"
+            raise ExplainError(404, "unknownPodGroup", what)
+        return found
+
+    async def _queues(self, request: web.BaseRequest, _: tuple[str, ...]) -> QueueList:
+        _parameters(request)
+        return await self._groups().queues()
+
+    def _groups(self) -> GroupProvider:
+        if not isinstance(self._provider, GroupProvider) or not self._provider.has_groups:
+            raise ExplainError(
+                404, "noVolcano", "this scheduler has no Volcano profile: it runs without --volcano-conf"
+            )
+        return self._provider
+
+    async def _bounded(self, request: web.BaseRequest, evaluate: Callable[[], Awaitable[T]]) -> T:
+        """Run an evaluation within the limits on concurrency and time."""
+        with self._turn(request[USER].name):
+            try:
+                async with asyncio.timeout(self._patience):
+                    return await evaluate()
+            except TimeoutError:
+                what = f"the evaluation took longer than {self._patience:g} s and was cancelled: retry later"
+                raise ExplainError(504, "tooSlow", what) from None
+
+    async def _pending(self, request: web.BaseRequest, _: tuple[str, ...]) -> Pending:
+        try:
+            selector = selector_from_text(_parameters(request, "labelSelector").get("labelSelector", ""))
+        except SelectorError as exc:
+            raise ExplainError(400, "badParameter", f"labelSelector: {exc}") from exc
+        return self._provider.pending() if selector.empty else self._provider.pending(selector)
 
     async def _nodes(self, request: web.BaseRequest, _: tuple[str, ...]) -> NodesView:
         _parameters(request)
@@ -253,9 +312,9 @@ class ExplainApi:
     def _turn(self, user: str) -> Iterator[None]:
         """Room for one evaluation."""
         if user in self._evaluating:
-            raise ExplainError(429, "busy", "an evaluation of yours is still running: ask again when it ended", _RETRY)
+            raise ExplainError(429, "busy", "an evaluation of yours is still running: retry when it finishes", _RETRY)
         if len(self._evaluating) >= self._evaluations:
-            what = f"{self._evaluations} evaluations are running, which is the most: ask again in a moment"
+            what = f"{self._evaluations} evaluations are running, which is the limit: retry shortly"
             raise ExplainError(429, "busy", what, _RETRY)
         self._evaluating.add(user)
         try:
@@ -271,7 +330,7 @@ def choice_of(parameters: Mapping[str, str]) -> Choice:
     if pod and pod.count("/") != 1:
         raise ExplainError(400, "badParameter", f"pod: {pod!r} is not of the form namespace/name")
     if result and result not in RESULTS:
-        raise ExplainError(400, "badParameter", f"result: {result!r} is none of {', '.join(RESULTS)}")
+        raise ExplainError(400, "badParameter", f"result: {result!r} is not one of {', '.join(RESULTS)}")
     return Choice(
         limit=limit,
         before=_number("before", parameters["before"]) if "before" in parameters else None,
@@ -285,8 +344,8 @@ def choice_of(parameters: Mapping[str, str]) -> Choice:
 def _parameters(request: web.BaseRequest, *known: str) -> dict[str, str]:
     for name in request.query:
         if name not in known:
-            takes = f"those of this path are {', '.join(known)}" if known else "this path takes none"
-            raise ExplainError(400, "badParameter", f"{name!r} is no parameter here: {takes}")
+            takes = f"this path takes {', '.join(known)}" if known else "this path takes none"
+            raise ExplainError(400, "badParameter", f"{name!r} is not a parameter here: {takes}")
     return dict(request.query)
 
 
@@ -305,7 +364,7 @@ def _number(what: str, text: str) -> int:
 
 def _name(text: str) -> str:
     if not _NAME.fullmatch(text):
-        raise ExplainError(400, "badName", f"{text!r} can't be the name of an object")
+        raise ExplainError(400, "badName", f"{text!r} is not a valid object name")
     return text
 
 

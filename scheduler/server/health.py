@@ -22,7 +22,7 @@ class Check:
 
 
 class Outcome(NamedTuple):
-    """The answer to a probe."""
+    """The response to a probe."""
 
     healthy: bool
     text: str
@@ -32,9 +32,9 @@ PING = Check("ping", lambda: None)
 
 
 class HealthEndpoint:
-    """One of healthz, livez and readyz: its checks in order, `ping` if there are none.
+    """One of healthz, livez and readyz, with its ordered checks (`ping` if there are none).
 
-    `record(check, endpoint, passed=…)` is told the result of every check that a request to the endpoint ran.
+    `record(check, endpoint, passed=…)` is called with the result of every check that a request runs.
     """
 
     def __init__(self, name: str, checks: Sequence[Check], record: Callable[..., None]) -> None:
@@ -43,7 +43,7 @@ class HealthEndpoint:
         self._record = record
 
     def all(self, *, verbose: bool, excluded: Collection[str] = ()) -> Outcome:
-        """Run all checks but the excluded ones. Why one failed is logged, not told: anybody may ask."""
+        """Run all checks except the excluded ones. Failure reasons are only logged, because the endpoint is public."""
         lines: list[str] = []
         failures: list[str] = []
         for check in self.checks:
@@ -67,7 +67,7 @@ class HealthEndpoint:
         return Outcome(healthy=True, text=f"{''.join(lines)}{self.name} check passed\n" if verbose else "ok")
 
     def one(self, check: Check) -> Outcome:
-        """Run one check and tell what is wrong."""
+        """Run one check and report any failure reason."""
         wrong = _result(check)
         if wrong:
             return Outcome(healthy=False, text=f"internal server error: {wrong}\n")

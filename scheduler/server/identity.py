@@ -1,9 +1,9 @@
-"""Who is asking, and who decides whether they may."""
+"""User identities, and the interfaces for authentication and authorization."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, NamedTuple, Protocol
+from typing import TYPE_CHECKING, NamedTuple, Protocol, runtime_checkable
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -33,19 +33,29 @@ class Decision(NamedTuple):
     reason: str = ""
 
 
+class Resource(NamedTuple):
+    """An API object, in the fields of a SubjectAccessReview's resourceAttributes."""
+
+    resource: str
+    name: str
+    group: str = ""
+    subresource: str = ""
+    namespace: str = ""
+
+
 class AuthenticationError(Exception):
-    """Credentials are not valid or could not be checked: the request is answered with 401."""
+    """The credentials are invalid or could not be checked; the response is 401."""
 
 
 class AuthorizationError(Exception):
-    """It could not be found out whether the request is allowed: it is answered with 500."""
+    """The authorization check itself failed; the response is 500."""
 
 
 class TokenReviewer(Protocol):
     """Knows whom a bearer token stands for."""
 
     async def review_token(self, token: str) -> User | None:
-        """The user of `token`; None if it is not valid. Raises AuthenticationError if nobody can say."""
+        """Return the user of `token`, or None if it is invalid. Raises AuthenticationError if the review fails."""
         ...
 
 
@@ -53,5 +63,14 @@ class Authorizer(Protocol):
     """Knows who may do what."""
 
     async def authorize(self, user: User, verb: str, path: str) -> Decision:
-        """Whether `user` may `verb` (get, post, …) `path`. Raises AuthorizationError if nobody can say."""
+        """Decide whether `user` may `verb` (get, post, …) `path`. Raises AuthorizationError if the review fails."""
+        ...
+
+
+@runtime_checkable
+class ResourceAuthorizer(Authorizer, Protocol):
+    """An authorizer that also decides on API objects, which impersonation needs."""
+
+    async def authorize_resource(self, user: User, verb: str, resource: Resource) -> Decision:
+        """Return whether `user` may `verb` `resource`. Raises AuthorizationError if the review fails."""
         ...

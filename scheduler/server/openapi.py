@@ -1,4 +1,4 @@
-"""The description of the decisions API in OpenAPI 3.1, made from the views that it shows."""
+"""Generates the OpenAPI 3.1 description of the decisions API from its views."""
 
 from __future__ import annotations
 
@@ -11,37 +11,41 @@ from scheduler.explain import views
 
 _INTRODUCTION: Final = """\
 What Berth decided on pods, and why. Read-only. The API server decides by path who may read it: a ClusterRole with
-nonResourceURLs /explain/v1/* and the verb get, or /explain/v1/pods/NAMESPACE/* for the pods of one namespace.
+nonResourceURLs /explain/v1/* and the verb get, or /explain/v1/pods/NAMESPACE/* for the pods of one namespace and
+/explain/v1/podgroups/NAMESPACE/* for its groups.
 
 Fields may be added within a version; none is removed or changes its meaning. A field whose value is its default is left
-out. Large answers are compressed for clients that accept gzip, and carry an ETag. The header Berth-Leader says whether
-the process that answered is the one that schedules; a standby knows the cluster, but no decisions but its own."""
+out. Large responses are compressed for clients that accept gzip and carry an ETag. The header Berth-Leader says whether
+the responding process is the leader; a standby knows the cluster, but only its own decisions."""
 
 _PATHS: Final[tuple[tuple[str, str, type[msgspec.Struct]], ...]] = (
-    ("/explain/v1/overview", "The scheduler at a glance", views.Overview),
-    ("/explain/v1/decisions", "Attempts, the newest first", views.SummaryPage),
-    ("/explain/v1/decisions/{id}", "One attempt, whole", views.Decision),
-    ("/explain/v1/decisions/{id}/comparison", "Why that node and not another one", views.NodeComparison),
-    ("/explain/v1/pods/{namespace}/{name}", "A pod and its way through the scheduler", views.PodView),
-    ("/explain/v1/pods/{namespace}/{name}/evaluation", "What would be decided on a pod now", views.Evaluation),
-    ("/explain/v1/pending", "All waiting pods by cause and shape", views.Pending),
+    ("/explain/v1/overview", "Scheduler overview", views.Overview),
+    ("/explain/v1/decisions", "Attempts, newest first", views.SummaryPage),
+    ("/explain/v1/decisions/{id}", "One attempt in full", views.Decision),
+    ("/explain/v1/decisions/{id}/comparison", "The chosen node compared with another", views.NodeComparison),
+    ("/explain/v1/pods/{namespace}/{name}", "A pod's state and queue history", views.PodView),
+    ("/explain/v1/pods/{namespace}/{name}/evaluation", "A fresh evaluation of a pod", views.Evaluation),
+    ("/explain/v1/pending", "Pending pods by cause and shape", views.Pending),
+    ("/explain/v1/podgroups/{namespace}/{name}", "A fresh evaluation of a Volcano PodGroup", views.GroupExplanation),
+    ("/explain/v1/queues", "Volcano queues with deserved, allocated and pending resources", views.QueueList),
     ("/explain/v1/nodes", "All nodes in columns", views.NodesView),
     ("/explain/v1/nodes/{node}", "A node and the pods on it", views.NodePods),
-    ("/explain/v1/search", "Pods and nodes by a part of their names, the best matches first", views.Found),
+    ("/explain/v1/search", "Search pods and nodes by name, best matches first", views.Found),
 )
 _QUERY: Final[tuple[tuple[str, str, dict[str, Any]], ...]] = (
-    ("limit", "how many at most", {"type": "integer", "minimum": 1, "maximum": 1000, "default": 100}),
+    ("limit", "maximum number of results", {"type": "integer", "minimum": 1, "maximum": 1000, "default": 100}),
     ("before", "only attempts with a smaller id: the page's `before`", {"type": "integer", "minimum": 0}),
-    ("pod", "only of this pod, as namespace/name", {"type": "string"}),
-    ("node", "only with this node chosen", {"type": "string"}),
-    ("namespace", "only of pods in this namespace", {"type": "string"}),
+    ("pod", "filter by pod, as namespace/name", {"type": "string"}),
+    ("node", "filter by chosen node", {"type": "string"}),
+    ("namespace", "filter by namespace", {"type": "string"}),
     (
         "result",
-        "only with this outcome",
+        "filter by result",
         {"type": "string", "enum": ["Scheduled", "Unschedulable", "Error", "Gated"]},
     ),
 )
-_OTHER: Final = (("other", "the other node; the next best one if it is left out", {"type": "string"}),)
+_OTHER: Final = (("other", "the node to compare with (default: the runner-up)", {"type": "string"}),)
+_SELECTOR: Final = (("labelSelector", "filter by pod labels, as in kubectl -l", {"type": "string"}),)
 _SEARCH: Final = (
     (
         "text",
@@ -50,14 +54,14 @@ _SEARCH: Final = (
     ),
     (
         "limit",
-        "how many pods and how many nodes at most",
+        "maximum number of pods, and of nodes",
         {"type": "integer", "minimum": 1, "maximum": 100, "default": 20},
     ),
 )
 _NEEDED: Final = frozenset({"text"})
 _REFUSALS: Final = {
     "400": "A parameter or a name is not valid",
-    "404": "This is not known, or not any more",
+    "404": "Not found, or no longer stored",
     "429": "Too many evaluations are running",
     "503": "The cluster has not been read yet",
     "504": "The evaluation took too long",
@@ -65,7 +69,7 @@ _REFUSALS: Final = {
 
 
 class Refusal(msgspec.Struct, frozen=True):
-    """Why there is no answer, and what to do. `code` is for programs."""
+    """An error response that says what to do, with a machine-readable `code`."""
 
     error: str
     code: str
@@ -100,36 +104,42 @@ def _operation(path: str, summary: str, view: type[msgspec.Struct]) -> dict[str,
         {"name": name, "in": "path", "required": True, "schema": {"type": "integer" if name == "id" else "string"}}
         for name in names
     ]
-    query = {views.SummaryPage: _QUERY, views.NodeComparison: _OTHER, views.Found: _SEARCH}.get(view, ())
+    queries = {views.Pending: _SELECTOR, views.SummaryPage: _QUERY, views.NodeComparison: _OTHER, views.Found: _SEARCH}
     parameters += [
-        {"name": name, "in": "query", "description": told, "schema": schema, "required": name in _NEEDED}
-        for name, told, schema in query
+        {"name": name, "in": "query", "description": meaning, "schema": schema, "required": name in _NEEDED}
+        for name, meaning, schema in queries.get(view, ())
     ]
     answers: dict[str, Any] = {
         "200": {
             "description": summary,
             "headers": {
                 "Berth-Leader": {
-                    "description": "whether the process that answered schedules",
+                    "description": "whether the responding process is the leader",
                     "schema": {"type": "boolean"},
                 },
                 "ETag": {"description": "for If-None-Match", "schema": {"type": "string"}},
             },
             "content": {"application/json": {"schema": {"$ref": f"#/components/schemas/{view.__name__}"}}},
         },
-        "304": {"description": "Nothing has changed since the answer with the tag in If-None-Match"},
-        **{status: _refusal(told) for status, told in _REFUSALS.items()},
+        "304": {"description": "Not modified: the ETag matches If-None-Match"},
+        **{status: _refusal(meaning) for status, meaning in _REFUSALS.items()},
         **{
-            status: {"description": f"{told} (a metav1.Status, as of the API server)"}
-            for status, told in (("401", "The credentials are not valid"), ("403", "The user may not read this path"))
+            status: {"description": f"{meaning} (a metav1.Status, as the API server returns)"}
+            for status, meaning in (
+                ("401", "The credentials are not valid"),
+                ("403", "The user may not read this path"),
+            )
         },
     }
     operation: dict[str, Any] = {"summary": summary, "operationId": _identifier(view), "responses": answers}
     return {**operation, "parameters": parameters} if parameters else operation
 
 
-def _refusal(told: str) -> dict[str, Any]:
-    return {"description": told, "content": {"application/json": {"schema": {"$ref": "#/components/schemas/Refusal"}}}}
+def _refusal(meaning: str) -> dict[str, Any]:
+    return {
+        "description": meaning,
+        "content": {"application/json": {"schema": {"$ref": "#/components/schemas/Refusal"}}},
+    }
 
 
 def _identifier(view: type[msgspec.Struct]) -> str:

@@ -1,4 +1,4 @@
-"""Answers as k8s.io/apiserver gives them: plain texts and metav1.Status errors."""
+"""Builds plain-text and metav1.Status responses as k8s.io/apiserver does."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""Token and access reviews by the API server, with their answers kept for a while.
+"""Sends token and access reviews to the API server and caches the results.
 
-Requests and semantics of k8s.io/apiserver/plugin/pkg/authenticator/token/webhook and .../authorizer/webhook.
+Follows k8s.io/apiserver/plugin/pkg/authenticator/token/webhook and .../authorizer/webhook.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from typing import Any, Generic, TypeVar
 
 import msgspec
 
-from scheduler.server.identity import AuthenticationError, AuthorizationError, Decision, User
+from scheduler.server.identity import AuthenticationError, AuthorizationError, Decision, Resource, User
 from scheduler.server.options import CONFIG_MAP_NAME, CONFIG_MAP_NAMESPACE
 
 Post = Callable[[str, Mapping[str, Any]], Awaitable[Any]]
@@ -58,7 +58,7 @@ class _ConfigMap(msgspec.Struct):
 
 
 class TtlCache(Generic[Answer]):
-    """Answers that are good for a time, at most `size` of them; the oldest makes room."""
+    """A cache of at most `size` expiring entries, which evicts the oldest first."""
 
     def __init__(self, *, size: int = 4096, clock: Callable[[], float] = time.monotonic) -> None:
         self._size = size
@@ -66,7 +66,7 @@ class TtlCache(Generic[Answer]):
         self._entries: dict[Hashable, tuple[float, Answer]] = {}
 
     def get(self, key: Hashable) -> Answer | None:
-        """The answer for `key` unless there is none or it is too old."""
+        """Return the entry for `key`, unless it is missing or expired."""
         entry = self._entries.get(key)
         if entry is None or entry[0] <= self._clock():
             self._entries.pop(key, None)
@@ -74,7 +74,7 @@ class TtlCache(Generic[Answer]):
         return entry[1]
 
     def put(self, key: Hashable, answer: Answer, ttl: float) -> None:
-        """Keep `answer` for `ttl` seconds."""
+        """Cache `answer` for `ttl` seconds."""
         if ttl <= 0:
             return
         self._entries.pop(key, None)
@@ -88,10 +88,10 @@ class _Rejected:
 
 
 class KubernetesReviews:
-    """A TokenReviewer and Authorizer that asks the API server.
+    """A TokenReviewer and Authorizer backed by the API server.
 
-    `post(path, body)` creates an object and gives the answer decoded from JSON. Whoever reaches the port can
-    make this process ask, so no more than `in_flight` reviews run at a time.
+    `post(path, body)` creates an object and returns the decoded JSON response. Any client that reaches the port can
+    trigger a review, so at most `in_flight` run at a time.
     """
 
     def __init__(
@@ -125,11 +125,18 @@ class KubernetesReviews:
 
     async def authorize(self, user: User, verb: str, path: str) -> Decision:
         """Whether the API server lets `user` use `verb` on the non-resource `path`."""
+        return await self._decide(user, "nonResourceAttributes", {"path": path, "verb": verb})
+
+    async def authorize_resource(self, user: User, verb: str, resource: Resource) -> Decision:
+        """Return whether the API server lets `user` use `verb` on `resource`."""
+        return await self._decide(user, "resourceAttributes", {**resource._asdict(), "verb": verb})
+
+    async def _decide(self, user: User, kind: str, attributes: Mapping[str, str]) -> Decision:
         extra = tuple(sorted((name, tuple(values)) for name, values in user.extra.items()))
-        key = (user.name, user.uid, user.groups, extra, verb, path)
+        key = (user.name, user.uid, user.groups, extra, tuple(attributes.items()))
         decision = self._decisions.get(key)
         if decision is None:
-            decision = await self._ask_whether(user, verb, path)
+            decision = await self._ask_whether(user, kind, attributes)
             self._decisions.put(key, decision, self._decision_ttl[decision.allowed])
         return decision
 
@@ -144,8 +151,8 @@ class KubernetesReviews:
         user = status.user
         return User(user.username, user.groups or (), user.uid, user.extra or {})
 
-    async def _ask_whether(self, user: User, verb: str, path: str) -> Decision:
-        spec: dict[str, Any] = {"user": user.name, "nonResourceAttributes": {"path": path, "verb": verb}}
+    async def _ask_whether(self, user: User, kind: str, attributes: Mapping[str, str]) -> Decision:
+        spec: dict[str, Any] = {"user": user.name, kind: attributes}
         if user.groups:
             spec["groups"] = list(user.groups)
         if user.uid:

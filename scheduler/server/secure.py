@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING
 from aiohttp import web
 
 from scheduler.server import responses
-from scheduler.server.access import Authentication, Authorization
-from scheduler.server.endpoints import READ_METHODS, USER, Endpoints, find, handlers
+from scheduler.server.access import Authentication, Authorization, ImpersonationError
+from scheduler.server.endpoints import MAY_GET, READ_METHODS, USER, Endpoints, find, handlers
 from scheduler.server.identity import AuthenticationError, AuthorizationError, Authorizer, TokenReviewer
 from scheduler.server.tls import ServingContext, TLSError, read_client_ca
 
@@ -31,9 +31,9 @@ class ServerError(Exception):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Access:
-    """Whom to ask about requests. With nobody, only paths and groups that are always allowed pass.
+    """The server's access checks. Without any, only always-allowed paths and groups pass.
 
-    `cluster_client_ca` reads the authorities (PEM) that the cluster accepts client certificates from.
+    `cluster_client_ca` reads the cluster's client certificate authorities (PEM).
     """
 
     tokens: TokenReviewer | None = None
@@ -130,13 +130,17 @@ class SecureServer:
             _log.warning("unable to authenticate a request to %s: %s", request.path, error)
             return responses.unauthorized(request)
         try:
+            user = await self._authorization.effective_user(user, request.headers.items())
             decision = await self._authorization.decide(user, verb, request.path)
+        except ImpersonationError as exc:
+            return responses.forbidden(request, user, verb, str(exc))
         except AuthorizationError as error:
             _log.warning("unable to authorize %s to %s %s: %s", user.name, verb, request.path, error)
             return responses.internal_error(request, str(error))
         if not decision.allowed:
             return responses.forbidden(request, user, verb, decision.reason)
         request[USER] = user
+        request[MAY_GET] = lambda path: self._authorization.may_get(user, path)
         return await self._answer(request)
 
     async def _answer(self, request: web.BaseRequest) -> web.StreamResponse:
@@ -179,7 +183,9 @@ class SecureServer:
         except Exception as error:
             what = f"can't read the cluster's client CA: {str(error) or type(error).__name__}"
             if not self._options.authentication_tolerate_lookup_failure:
-                hint = "--authentication-tolerate-lookup-failure or --authentication-skip-lookup go without"
+                hint = (
+                    "to start without it, set --authentication-tolerate-lookup-failure or --authentication-skip-lookup"
+                )
                 raise ServerError(f"{what}; {hint}") from error
             _log.warning("%s; client certificates are not accepted until it can be read", what)
             return ""

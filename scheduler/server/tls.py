@@ -1,4 +1,4 @@
-"""TLS settings by kube-scheduler's flag values, and an SSL context that takes new certificates as it serves."""
+"""Parses kube-scheduler's TLS flags and provides an SSL context that can reload its certificates."""
 
 from __future__ import annotations
 
@@ -53,10 +53,10 @@ class TLSError(ValueError):
 
 
 class ServingContext:
-    """An SSL context for a server. `reload` makes connections from then on use what the files hold now.
+    """A server SSL context. After `reload`, new connections use the current contents of the files.
 
-    `asks_certificate`: request a client certificate. One that no known authority signed ends the handshake,
-    where kube-scheduler would answer 401.
+    `asks_certificate` requests a client certificate. One signed by an unknown authority fails the handshake, whereas
+    kube-scheduler responds with 401.
     """
 
     def __init__(self, options: ServerOptions, client_ca: str, *, asks_certificate: bool) -> None:
@@ -89,7 +89,7 @@ class ServingContext:
         try:
             load_into(context, wanted[0])
         except (ssl.SSLError, OSError) as error:
-            raise TLSError(f"{self._origin()}: can't be served with: {error}") from error
+            raise TLSError(f"{self._origin()}: cannot be used for serving: {error}") from error
         if client_ca:
             try:
                 context.load_verify_locations(cadata=client_ca)
@@ -140,7 +140,7 @@ def _context(options: ServerOptions, *, asks_certificate: bool) -> ssl.SSLContex
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     if options.tls_min_version not in VERSIONS:
         known = ", ".join(name for name in VERSIONS if name)
-        raise TLSError(f"--tls-min-version: unknown {options.tls_min_version!r}, known are {known}")
+        raise TLSError(f"--tls-min-version: unknown {options.tls_min_version!r}, expected one of {known}")
     context.minimum_version = VERSIONS[options.tls_min_version]
     _choose_ciphers(context, options.tls_cipher_suites)
     context.set_alpn_protocols(["http/1.1"])

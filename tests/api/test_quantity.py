@@ -131,14 +131,26 @@ def test_a_sum_is_rounded_once() -> None:
     assert sum_of([]) == ZERO
 
 
-@pytest.mark.parametrize("text", ["9" * 2000, "1e20000000000000000000000"])
+@pytest.mark.parametrize("text", ["0." + "9" * 2000, "9" * 2000 + "e-1990", "1e20000000000000000000000"])
 def test_texts_that_want_to_exhaust_memory_are_refused(text: str) -> None:
     with pytest.raises(QuantityError):
         parse(text)
 
 
-def test_amounts_that_are_too_far_apart_can_be_compared_but_not_added() -> None:
-    huge = parse("1e2000000000")
-    assert huge > parse("1")
-    with pytest.raises(QuantityError, match="out of range"):
-        _ = huge + parse("1")
+@pytest.mark.parametrize("exponent", [19, 63, 64, 1199, 1201, 30_000, 2_000_000_000])
+def test_a_sum_of_distant_amounts_keeps_its_low_64_bits(exponent: int) -> None:
+    total = parse(f"1e{exponent}") + parse("1Gi")
+    assert total > parse("8Ei")
+    assert total.value() % 2**64 == (pow(10, exponent, 2**64) + 2**30) % 2**64
+
+
+@pytest.mark.parametrize("digits", [1100, 1201, 1_000_000])
+def test_a_long_quantity_keeps_its_low_64_bits_and_is_not_cached(digits: int) -> None:
+    text = "9" * (digits - 2) + "42"
+    assert value(text) == -58
+    assert parse(text).approximate() == math.inf
+    assert parse(text) is not parse(text)
+
+
+def test_a_zero_with_an_extreme_exponent_adds_nothing() -> None:
+    assert (parse("0e-2000000000") + parse("3")).value() == 3

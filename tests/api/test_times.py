@@ -72,3 +72,17 @@ def test_a_time_is_written_to_the_microsecond(seconds: float, text: str) -> None
 @given(st.integers(0, 4_000_000_000_000_000).map(lambda micros: micros / 1_000_000))
 def test_a_time_that_is_written_reads_as_the_same(seconds: float) -> None:
     assert abs(parse_time(format_time(seconds)) - seconds) < 1e-6
+
+
+@pytest.mark.parametrize(
+    ("text", "seconds"),
+    [
+        ("0000-06-01T00:00:00.000000Z", -62154086400.0),
+        ("0000-02-29T00:00:00.000000Z", -62162121600.0),
+        ("-0001-12-31T00:00:00.000000Z", -62167305600.0),
+        ("10000-01-01T00:00:00.000000Z", 253402300800.0),
+    ],
+)
+def test_years_that_datetime_lacks_are_read_and_written(text: str, seconds: float) -> None:
+    assert parse_time(text) == seconds
+    assert format_time(seconds) == text

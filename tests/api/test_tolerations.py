@@ -6,9 +6,9 @@ import pytest
 
 from scheduler.api.objects import Taint, Toleration
 from scheduler.api.tolerations import (
+    active_tolerations,
     count_intolerable,
     find_untolerated,
-    in_force,
     prefer_no_schedule_tolerations,
     tolerates,
 )
@@ -68,9 +68,9 @@ def test_comparing_operators_cover_by_number(operator: str, limit: str, value: s
 
 def test_without_the_gate_for_them_comparing_tolerations_do_not_count() -> None:
     plain, less = Toleration(key="level", value="5"), Toleration(key="level", operator="Lt", value="5")
-    assert in_force((less, plain), comparing=True) == (less, plain)
-    assert in_force((less, plain), comparing=False) == (plain,)
-    assert in_force((plain,), comparing=False) == (plain,)
+    assert active_tolerations((less, plain), comparing=True) == (less, plain)
+    assert active_tolerations((less, plain), comparing=False) == (plain,)
+    assert active_tolerations((plain,), comparing=False) == (plain,)
 
 
 def test_the_first_untolerated_taint_is_found() -> None:

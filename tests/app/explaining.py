@@ -5,8 +5,8 @@ from __future__ import annotations
 import socket
 from contextlib import asynccontextmanager
 
-from scheduler.app.reach import SERVING_CERTIFICATE
-from scheduler.client.tunnel import fingerprint
+from scheduler.client.transport.tunnel import fingerprint
+from scheduler.remote.leader import SERVING_CERTIFICATE
 from scheduler.server.endpoints import Endpoints
 from scheduler.server.explain import ExplainApi
 from scheduler.server.identity import Decision, User

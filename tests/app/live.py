@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 import yaml
 
-from scheduler.app.assembly import LOOKED_UP
-from scheduler.app.configuration import all_plugins, read_config
-from scheduler.app.settings import Settings
+from scheduler.assembly.build import LOOKED_UP
+from scheduler.assembly.configuration import all_plugins, read_config
+from scheduler.assembly.settings import Settings
 from scheduler.client import kinds
 from scheduler.config.features import FeatureGates
 from scheduler.config.options import Options

@@ -6,15 +6,15 @@ from typing import TYPE_CHECKING, Any
 
 import yaml
 
-from scheduler.app.assembly import assemble, connect
-from scheduler.app.configuration import all_plugins, parse_config
-from scheduler.app.running import RunningConfiguration
-from scheduler.app.settings import Settings
+from scheduler.assembly.build import assemble, connect
+from scheduler.assembly.configuration import all_plugins, parse_config
+from scheduler.assembly.settings import Settings
 from scheduler.client import kinds
 from scheduler.client.memory import MemoryCluster, MemoryWriter
 from scheduler.config.features import FeatureGates
 from scheduler.config.load import load_config
 from scheduler.config.options import Options
+from scheduler.operator.active_config import ActiveConfiguration
 
 if TYPE_CHECKING:
     from tests.builders import NodeBuilder, PodBuilder
@@ -43,7 +43,7 @@ class Live:
         self.scheduler = assemble(config, registry=registry, gates=gates, writer=writer, source="c.yaml")
         connect(self.scheduler, self.cluster)
         self.cluster.sync()
-        self.running = RunningConfiguration(self.scheduler, settings)
+        self.running = ActiveConfiguration(self.scheduler, settings)
         self.metrics = self.scheduler.metrics
 
     def weight(self, plugin: str, profile: str = "berth") -> int:

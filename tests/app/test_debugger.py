@@ -7,10 +7,10 @@ import random
 
 import pytest
 
-from scheduler.app.assembly import assemble, connect
-from scheduler.app.configuration import all_plugins, read_config
 from scheduler.app.debugger import CacheDebugger, debugger_of, differences
 from scheduler.app.pod_resources import PodResources
+from scheduler.assembly.build import assemble, connect
+from scheduler.assembly.configuration import all_plugins, read_config
 from scheduler.client import kinds
 from scheduler.client.memory import MemoryCluster, MemoryWriter
 from scheduler.config.features import FeatureGates
@@ -93,3 +93,7 @@ def test_it_compares_with_what_the_informers_have(scheduler, caplog):
         "Cache mismatch: missedNodes=['new'] redundantNodes=['b']",
         "Cache mismatch: missedPods=[] redundantPods=['1', '2', '3']",
     ]
+
+
+def test_an_assumed_gang_member_is_no_mismatch(scheduler):
+    assert CacheDebugger(scheduler, nodes=["a", "b"], pods=["1", "2", "3"], others={"1"}).compare()

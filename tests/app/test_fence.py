@@ -8,8 +8,8 @@ import pytest
 
 from scheduler.api.objects import PodCondition
 from scheduler.app.fence import FencedDispatcher, NotLeadingError
-from scheduler.client.http import Session
 from scheduler.client.kinds import PODS
+from scheduler.client.transport.session import Session
 from tests.fakes.apiserver import reply
 from tests.fakes.direct import DirectSession
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from unittest.mock import Mock
 
 import pytest
 
@@ -200,3 +201,15 @@ async def test_timers_are_seen_to_between_rounds():
         async with asyncio.timeout(0.05):
             await loop.create_future()
     assert pacer.bursting
+
+
+@pytest.mark.looptime
+async def test_between_rounds_reads_pause_and_the_loop_keeps_running():
+    transport = Mock(asyncio.Transport, **{"is_closing.return_value": False})
+    pacer = Pacer(0.07, clock=asyncio.get_running_loop().time, transports=lambda: [transport])
+    pacer.tried(100)
+    await asyncio.sleep(0.03)
+    assert (transport.pause_reading.call_count, transport.resume_reading.call_count) == (1, 0)
+    await asyncio.sleep(1)
+    assert not pacer.bursting
+    assert transport.pause_reading.call_count == transport.resume_reading.call_count

@@ -5,10 +5,11 @@ from __future__ import annotations
 import random
 
 import pytest
+from msgspec.structs import replace
 
-from scheduler.app.assembly import assemble, connect
-from scheduler.app.configuration import all_plugins, read_config
 from scheduler.app.pod_resources import PodResources
+from scheduler.assembly.build import assemble, connect
+from scheduler.assembly.configuration import all_plugins, read_config
 from scheduler.client import kinds
 from scheduler.client.memory import MemoryCluster, MemoryWriter
 from scheduler.config.features import FeatureGates
@@ -66,3 +67,20 @@ def test_a_pod_shows_up_once_whatever_becomes_of_it(cluster, resources):
         'kube_pod_resource_request{namespace="default",node="a",pod="ours",priority="0",resource="cpu",'
         'scheduler="berth",unit="cores"} 2'
     ]
+
+
+@pytest.mark.parametrize("node_name", ["", "a"])
+def test_finished_pods_are_neither_exported_nor_expected_in_the_cache(resources, node_name):
+    running = pod("done").uid("4").cpu("1").on(node_name).build()
+    finished = replace(running, status=replace(running.status, phase="Succeeded"))
+    resources.pod(None, finished)
+    assert "4" in resources.others
+    assert 'pod="done"' not in "".join(lines(resources.text()))
+    resources.pod(finished, None)
+    assert "4" not in resources.others
+
+
+def test_an_assumed_gang_member_is_exported_once(resources):
+    before = lines(resources.text())
+    resources.pod(None, pod("placed").uid("1").cpu("500m").scheduler("volcano").build())
+    assert lines(resources.text()) == before

@@ -9,7 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 from scheduler.app.recording import Recording
-from scheduler.app.settings import read_settings
+from scheduler.assembly.settings import read_settings
 from scheduler.metrics.scheduler_metrics import SchedulerMetrics
 from tests.builders import node, pod
 from tests.cycle.rig import Rig

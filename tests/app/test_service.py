@@ -4,14 +4,21 @@ from __future__ import annotations
 
 import asyncio
 import ssl
+from concurrent.futures import Future
+from unittest.mock import Mock
 
+import aiohttp
 import pytest
 
-from scheduler.app.problems import SettingsError
-from scheduler.app.reach import SERVING_CERTIFICATE
 from scheduler.app.service import SchedulerService
+from scheduler.app.watchdog import Watchdog
+from scheduler.assembly.errors import SettingsError
 from scheduler.client import kinds
-from scheduler.client.tunnel import fingerprint
+from scheduler.client.informers import Informers
+from scheduler.client.transport.tunnel import fingerprint
+from scheduler.concurrency.suspension import wait_for
+from scheduler.cycle.algorithm import Algorithm
+from scheduler.remote.leader import SERVING_CERTIFICATE
 from tests.app.live import LEASE, LEASES, accept_bindings, bindings, serve, settings
 from tests.builders import node, pod
 from tests.fakes.apiserver import gated, reply, status
@@ -201,3 +208,39 @@ async def test_a_decision_is_written_to_its_pod_if_that_is_wanted(server, start,
     service.stop()
     assert await task == 0
     assert len(server.seen("PATCH", path)) == annotate
+
+
+async def test_a_stuck_attempt_fails_livez_while_earlier_binds_finish(server, start, eventually, monkeypatch, caplog):
+    decide = Algorithm.decide
+
+    def hang(self, profile, pod, **options):
+        return wait_for(Future()) if pod.name == "stuck" else decide(self, profile, pod, **options)
+
+    monkeypatch.setattr(Algorithm, "decide", hang)
+    serve(server, nodes=[NODE], pods=[POD, pod("stuck").scheduler("berth").build()])
+    accept_bindings(server, "p")
+    answered, port = asyncio.Event(), free_port()
+    server.on("POST", BINDING, gated(answered, reply({"kind": "Status"}, 201)))
+    # The thread that watches the event loop would end the test process on a loaded machine.
+    monkeypatch.setattr(Watchdog, "_watch_loop", lambda *_: None)
+    _, task = start(stall_timeout=0.1, grace=60.0, secure_port=port, bind_address="127.0.0.1")
+    await eventually(lambda: "did not end within" in caplog.text)
+    async with aiohttp.ClientSession() as http, http.get(f"https://127.0.0.1:{port}/livez", ssl=False) as response:
+        assert response.status == 500
+        assert "[-]scheduling failed" in await response.text()
+    answered.set()
+    assert await task == 1
+
+
+async def test_scheduling_pauses_while_the_cache_is_stale(server, start, eventually, monkeypatch):
+    stale_reason = Mock(return_value="pods are stale")
+    monkeypatch.setattr(Informers, "stale_reason", stale_reason)
+    serve(server, nodes=[NODE], pods=[POD])
+    accept_bindings(server, "p")
+    service, task = start()
+    await eventually(lambda: stale_reason.call_count > 3)
+    assert bindings(server) == []
+    stale_reason.return_value = None
+    await eventually(lambda: bindings(server) == ["n"])
+    service.stop()
+    assert await task == 0

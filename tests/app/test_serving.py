@@ -9,8 +9,8 @@ import aiohttp
 import pytest
 from prometheus_client import CollectorRegistry
 
-from scheduler.app.problems import SettingsError, StartError
 from scheduler.app.serving import flag_values, server_options, start_server
+from scheduler.assembly.errors import SettingsError, StartError
 from scheduler.config.features import FeatureGates
 from scheduler.config.options import Options
 from scheduler.server.health import Check

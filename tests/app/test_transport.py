@@ -7,8 +7,8 @@ from contextlib import AsyncExitStack
 import pytest
 from prometheus_client import CollectorRegistry
 
-from scheduler.app.problems import SettingsError
 from scheduler.app.transport import RequestMetrics, find_cluster, open_transport
+from scheduler.assembly.errors import SettingsError
 from scheduler.metrics.component import ComponentMetrics
 from scheduler.metrics.exposition import render
 from tests.app.live import settings
@@ -28,7 +28,7 @@ async def test_objects_events_and_the_lease_have_a_session_each_and_are_counted(
         assert len({id(session) for session in sessions}) == 3
         for session in sessions:
             await session.request("GET", "/version")
-    assert [seen.headers["Authorization"] for seen in server.seen("GET", "/version")] == ["Bearer t"] * 3
+    assert [seen.headers.get("Authorization") for seen in server.seen("GET", "/version")] == [None] * 3  # plain HTTP
     host = server.url.removeprefix("http://")
     text = render(registry).decode()
     assert f'rest_client_requests_total{{code="200",host="{host}",method="GET"}} 3\n' in text

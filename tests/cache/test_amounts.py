@@ -15,9 +15,9 @@ def test_a_column_for_each_with_the_resources_of_the_table_the_scoring_defaults_
     assert found[:, 1].tolist() == [0, 0, 0, 100, 200 * 2**20, 1]
 
 
-def test_a_resource_that_no_node_has_gets_a_place():
+def test_a_resource_that_no_node_has_is_left_out():
     cluster = state([node("a")])
     asking = info(pod("p").requests({"example.com/gpu": "3"}), cluster)
     found = amounts(cluster.nodes, [asking.usage])
-    assert found[cluster.nodes.resources["example.com/gpu"], 0] == 3
-    assert len(found) == len(cluster.nodes.resources) + 3
+    assert found[:, 0].tolist() == [0, 0, 0, 100, 200 * 2**20, 1]
+    assert "example.com/gpu" not in cluster.nodes.resources

@@ -27,7 +27,7 @@ def test_keeps_amounts_in_milli_cpus_bytes_and_counts():
 def test_a_resource_that_is_gone_is_no_longer_allocatable():
     table = table_of(node("a").capacity({"example.com/gpu": "2"}))
     table.set(node("a").capacity(cpu="1").build())
-    assert table.allocatable[table.resources["example.com/gpu"], 0] == 0
+    assert table.allocatable[table.lookup("example.com/gpu"), 0] == 0
 
 
 def test_rows_are_stable_and_those_of_removed_nodes_are_used_again():

@@ -41,7 +41,7 @@ def test_the_version_moves_with_every_change_and_no_other_call():
 
 class TestRivals:
     def rivals(self, cluster, wanted):
-        found = cluster.nominations.rivals(wanted, cluster.nodes, cluster.pods)
+        found = cluster.nominations.competing(wanted, cluster.nodes, cluster.pods)
         names = [cluster.nodes.name(row) for row in found.rows.tolist()]
         amounts = [found.usages[index].requests["cpu"] for index in found.taken.tolist()]
         return sorted(zip(names, amounts, strict=True))
@@ -99,5 +99,5 @@ class TestRivals:
         self.nominate(cluster, "p", "a")
         self.nominate(cluster, "q", "b", cpu="2")
         wanted = np.array([name == "b" for name in cluster.nodes.rows])
-        found = cluster.nominations.rivals(info(pod("x")), cluster.nodes, cluster.pods).on(wanted)
+        found = cluster.nominations.competing(info(pod("x")), cluster.nodes, cluster.pods).on(wanted)
         assert found.rows.tolist() == [cluster.nodes.rows["b"]]

@@ -13,7 +13,7 @@ from scheduler.cache.changes import Change
 from scheduler.cache.counters import PREFERRED, REQUIRED, REQUIRED_ANTI, DomainTally
 from scheduler.cache.nodes import NodeView
 from scheduler.cache.state import ClusterState
-from scheduler.framework.row_cache import RowCache
+from scheduler.framework.resultcache.row_cache import RowCache
 from tests.builders import NodeBuilder, node, pod, pod_term
 
 ZONE = "topology.kubernetes.io/zone"

@@ -16,8 +16,8 @@ import yaml
 
 from scheduler.api.quantity import milli_value, value
 from scheduler.api.requests import incoming_requests
-from scheduler.app.manifests import read_manifests
 from scheduler.cli.main import main
+from scheduler.simulate.inputs.manifests import read_manifests
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -52,7 +52,7 @@ def test_which_pod_is_held_back(printed: str) -> None:
 def test_what_to_do_next(printed: str) -> None:
     last = printed.rstrip().splitlines()[-2:]
     assert last[0].startswith(f"berth simulate -f {EXAMPLES} -o wide")
-    assert last[1].startswith("make run KUBECONFIG=")
+    assert last[1].startswith("berth run ")
 
 
 def test_it_fits_on_a_screen(printed: str) -> None:
@@ -75,3 +75,25 @@ def test_input_that_can_not_be_read(tmp_path: Path, capsys: pytest.CaptureFixtur
     printed = capsys.readouterr()
     assert printed.out == ""
     assert "nowhere: No such file or directory" in printed.err
+
+
+def test_the_built_in_example_is_the_default(capsys: pytest.CaptureFixture[str]) -> None:
+    assert run() == 0
+    assert "6 nodes in 3 zones" in capsys.readouterr().out
+
+
+def test_admission_and_controllers_apply(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    (tmp_path / "in.yaml").write_text("""
+{apiVersion: v1, kind: Node, metadata: {name: a}, status: {allocatable: {cpu: 4, pods: 9}}}
+---
+{apiVersion: v1, kind: LimitRange, metadata: {name: l}, spec: {limits: [{type: Container, default: {cpu: 2}}]}}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: db}
+spec: {replicas: 4, template: {spec: {schedulerName: berth, containers: [{name: c}]}}}
+""")
+    assert run(str(tmp_path)) == 0
+    out, err = capsys.readouterr()
+    assert re.findall(r"default/(\S+) +-> a", out) == ["db-0", "db-1"]
+    assert "1 pod is not created until db-2 runs" in err

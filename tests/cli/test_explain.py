@@ -7,15 +7,15 @@ import json
 import pytest
 import yaml
 
-from scheduler.app.asking import Asking
-from scheduler.app.reach import NoSchedulerError, ReachError
-from scheduler.cli import reaching
+from scheduler.cli import remote
 from scheduler.cli.main import main
 from scheduler.client.auth import Connection
+from scheduler.remote.api_client import DecisionsClient, ForbiddenError, RefusedError
+from scheduler.remote.leader import NoSchedulerError, ReachError
 from tests.fakes.decisions import BIG, WEB, FakeDecisions
 
 
-class FakeScheduler(Asking):
+class FakeScheduler(DecisionsClient):
     """Answers without a network; `asked` are the names of what it was asked for."""
 
     def __init__(self):
@@ -42,7 +42,8 @@ class FakeScheduler(Asking):
         self.asked.append("evaluation")
         return await self.decisions_known.evaluate("shop", "big")
 
-    async def pending(self):
+    async def pending(self, selector=""):
+        self.asked.append(selector)
         return self.decisions_known.pending()
 
     async def node(self, name):
@@ -70,8 +71,8 @@ def scheduler(monkeypatch):
     async def connection_of(namespace):
         return Connection("https://cluster.example.com", namespace="shop")
 
-    monkeypatch.setattr(reaching, "asking", lambda namespace, connection: Way())
-    monkeypatch.setattr(reaching, "connection_of", connection_of)
+    monkeypatch.setattr(remote, "asking", lambda namespace, connection: Way())
+    monkeypatch.setattr(remote, "connection_of", connection_of)
     return fake
 
 
@@ -79,14 +80,14 @@ def test_a_placed_pod_is_explained_by_its_record_alone(scheduler, capsys):
     assert main(["explain", "pod", "web-1", "--node", "c"]) == 0
     out = capsys.readouterr().out
     assert out.startswith("shop/web-1 is on a: 187 points, 57 more than b")
-    assert "c was turned down by NodeName" in out
+    assert "c was rejected by NodeName" in out
     assert scheduler.asked == ["pod", "comparison", "comparison"]
 
 
 def test_for_a_pending_pod_what_was_recorded_and_what_is_so_now_are_both_told(scheduler, capsys):
     assert main(["explain", "pod", "shop/big", "-n", "elsewhere"]) == 0
     out = capsys.readouterr().out
-    assert out.index("Attempt 3") < out.index("Now, by a fresh evaluation") < out.index("no node has 8 CPUs")
+    assert out.index("Attempt 3") < out.index("Fresh evaluation") < out.index("no node has 8 CPUs")
     assert out.index("no node has 8 CPUs") < out.index("Preemption would help now: it would evict shop/idle")
 
 
@@ -102,8 +103,8 @@ def test_what_preemption_would_come_to_is_told_to_programs_as_well(scheduler, ca
 @pytest.mark.parametrize(
     ("flag", "asked", "shown", "hidden"),
     [
-        ("--recorded", ["pod"], "Attempt 3", "Now, by"),
-        ("--fresh", ["pod", "evaluation"], "Now, by", "Attempt 3"),
+        ("--recorded", ["pod"], "Attempt 3", "Fresh evaluation"),
+        ("--fresh", ["pod", "evaluation"], "Fresh evaluation", "Attempt 3"),
     ],
 )
 def test_one_of_both_can_be_picked(scheduler, capsys, flag, asked, shown, hidden):
@@ -146,14 +147,14 @@ def test_a_node_and_its_pods(scheduler, capsys):
 
 def test_a_pod_that_nobody_knows(scheduler, capsys):
     assert main(["explain", "pod", "gone"]) == 1
-    assert "the scheduler knows no pod shop/gone: -n NAMESPACE says where it is" in capsys.readouterr().err
+    assert "the scheduler knows no pod shop/gone: set its namespace with -n NAMESPACE" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(
     ("arguments", "problem"),
     [
-        (["node", "a", "--node", "b"], "--node, --attempt and --from-cluster go with explain pod"),
-        (["pod", "a", "--attempt", "3", "--fresh"], "--attempt is one on record"),
+        (["node", "a", "--node", "b"], "--node, --attempt and --from-cluster apply only to explain pod"),
+        (["pod", "a", "--attempt", "3", "--fresh"], "--attempt selects a recorded attempt"),
     ],
 )
 def test_flags_that_make_no_sense_together(capsys, arguments, problem):
@@ -172,21 +173,21 @@ class TestWithoutAScheduler:
                 return None
 
         async def read(kubeconfig, context):
-            from scheduler.app.live import Live
+            from scheduler.simulate.inputs.live import Live
             from tests.builders import node, pod
 
             pending = pod("big").namespace("shop").cpu("9").scheduler("default-scheduler").build()
-            return Live([node("a").capacity(cpu="4").build(), pending], {"services": "spreading by default"})
+            return Live([node("a").capacity(cpu="4").build(), pending], {"services": "default spread constraints"})
 
-        monkeypatch.setattr("scheduler.app.live.read_cluster", read)
-        monkeypatch.setattr(reaching, "asking", lambda namespace, connection: Nobody())
+        monkeypatch.setattr("scheduler.simulate.inputs.live.read_cluster", read)
+        monkeypatch.setattr(remote, "asking", lambda namespace, connection: Nobody())
 
     def test_the_decision_is_taken_here_and_that_is_said(self, capsys):
         assert main(["explain", "pod", "big"]) == 0
         shown = capsys.readouterr()
-        assert "no Berth in namespace kube-system\nDeciding here instead" in shown.err
-        assert "Left out, as you have no right to list services" in shown.err
-        assert "Evaluated here, from what you may read of the cluster" in shown.out
+        assert "no Berth in namespace kube-system\nEvaluating locally instead" in shown.err
+        assert "Skipped because you have no permission to list services" in shown.err
+        assert "Evaluated locally, from the objects you can read" in shown.out
         assert "big does not fit on the only node: a is too small for the pod's CPU" in shown.out
         assert "one more node like a but with 9 CPU" in shown.out
         assert "In the queue" not in shown.out
@@ -206,3 +207,26 @@ class TestWithoutAScheduler:
 def test_a_kubeconfig_that_is_not_there_is_named(capsys, tmp_path):
     assert main(["explain", "pod", "big", "--kubeconfig", str(tmp_path / "none")]) == 2
     assert str(tmp_path / "none") in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("flags", [[], ["--recorded"], [f"--attempt={WEB.latest.summary.id}"]])
+@pytest.mark.parametrize(("error", "code"), [(ForbiddenError(403, "", "no"), 0), (RefusedError(500, "", "no"), 1)])
+def test_a_placed_pod_needs_only_the_paths_of_its_namespace(scheduler, capsys, flags, error, code):
+    async def reject(*_):
+        raise error
+
+    scheduler.overview = scheduler.comparison = scheduler.decision = reject
+    assert main(["explain", "pod", "web-1", "-o", "json", *flags]) == code
+    assert ('"compared"' in capsys.readouterr().out) == (code == 0)
+
+
+@pytest.mark.parametrize("line", ["pod/web-1", "po web-1", "pods/web-1", "Pod -n shop web-1", "po/shop/web-1"])
+def test_kubectl_forms_name_a_pod(scheduler, capsys, line):
+    assert main(["explain", *line.split()]) == 0
+    assert capsys.readouterr().out.startswith("shop/web-1 is on a")
+
+
+@pytest.mark.parametrize("line", ["pod", "pod/", "pod/a b", "pod a/b/c", "deploy /a", "svc/a"])
+def test_a_malformed_target_is_rejected(scheduler, capsys, line):
+    assert main(["explain", *line.split()]) == 2
+    assert ("cannot explain type 'svc'" if "svc" in line else "name one object") in capsys.readouterr().err

@@ -37,8 +37,8 @@ def test_text_is_klogs(level, letter):
 def test_a_traceback_follows_on_lines_of_its_own():
     head, *trace = logs.KlogFormatter().format(record(error=failure())).splitlines()
     assert head.endswith("] bound a")
-    assert trace[0].startswith("Traceback")
-    assert trace[-1] == "ValueError: broken"
+    assert trace[0].startswith("\tTraceback")
+    assert trace[-1] == "\tValueError: broken"
 
 
 def test_json_is_one_object_a_line():

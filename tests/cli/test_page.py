@@ -9,11 +9,11 @@ import aiohttp
 import msgspec
 import pytest
 
-from scheduler.app.reach import ReachError
-from scheduler.cli import page, reaching
+from scheduler.cli import page, remote
 from scheduler.cli.main import build_parser, main
-from scheduler.client.answers import Answer
 from scheduler.client.auth import AuthError
+from scheduler.client.transport.http1 import HttpResponse
+from scheduler.remote.leader import ReachError
 from tests.fakes.decisions import FakeDecisions
 
 
@@ -26,7 +26,7 @@ class Requests:
         self.status = 200
 
     async def get(self, path, *, known=""):
-        return Answer(self.status, msgspec.json.encode(FakeDecisions().overview()))
+        return HttpResponse(self.status, msgspec.json.encode(FakeDecisions().overview()))
 
     @asynccontextmanager
     async def way(self):
@@ -46,8 +46,8 @@ def requests(monkeypatch):
     async def connection_of(namespace):
         return None
 
-    monkeypatch.setattr(reaching, "connection_of", connection_of)
-    monkeypatch.setattr(reaching, "way_of", lambda namespace, connection: made.way())
+    monkeypatch.setattr(remote, "connection_of", connection_of)
+    monkeypatch.setattr(remote, "way_of", lambda namespace, connection: made.way())
     return made
 
 
@@ -115,7 +115,7 @@ def test_a_refusal_is_told_before_anything_is_served(requests, capsys):
     assert main(["page", "--no-browser"]) == 1
     out, err = capsys.readouterr()
     assert out == ""
-    assert "the scheduler may not show you this" in err
+    assert "the scheduler denied access" in err
     assert requests.open == 0
 
 
@@ -125,7 +125,7 @@ def test_a_scheduler_that_cant_be_reached(requests, capsys, monkeypatch):
         raise ReachError("no Berth in namespace kube-system")
         yield
 
-    monkeypatch.setattr(reaching, "way_of", lambda namespace, connection: broken())
+    monkeypatch.setattr(remote, "way_of", lambda namespace, connection: broken())
     assert main(["page", "--no-browser"]) == 1
     assert "no Berth in namespace kube-system" in capsys.readouterr().err
 
@@ -134,7 +134,7 @@ def test_credentials_that_cant_be_had(capsys, monkeypatch):
     async def connection_of(namespace):
         raise AuthError("there is no kubeconfig")
 
-    monkeypatch.setattr(reaching, "connection_of", connection_of)
+    monkeypatch.setattr(remote, "connection_of", connection_of)
     assert main(["page"]) == 2
     assert "there is no kubeconfig" in capsys.readouterr().err
 
@@ -143,4 +143,4 @@ def test_a_port_that_is_none(capsys):
     with pytest.raises(SystemExit) as ended:
         main(["page", "--port", "70000"])
     assert ended.value.code == 2
-    assert "argument --port: '70000' is no port: they are 1 to 65535" in capsys.readouterr().err
+    assert "argument --port: '70000' is not a port from 1 to 65535" in capsys.readouterr().err

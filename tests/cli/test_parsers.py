@@ -28,13 +28,13 @@ def test_a_whole_number_is_written_in_digits(text):
 
 @pytest.mark.parametrize("text", ["", " 3", "-1", "+1", "1_000", "1e3", "1.0", "٣", "²", "x"])
 def test_nothing_else_is_one(text):
-    with pytest.raises(argparse.ArgumentTypeError, match="is no number from 0 up"):
+    with pytest.raises(argparse.ArgumentTypeError, match="is not a number from 0 up"):
         whole(least=0)(text)
 
 
 def test_there_is_a_least_number():
     assert whole(least=1)("1") == 1
-    with pytest.raises(argparse.ArgumentTypeError, match="'0' is no number from 1 up"):
+    with pytest.raises(argparse.ArgumentTypeError, match="'0' is not a number from 1 up"):
         whole(least=1)("0")
 
 
@@ -45,19 +45,19 @@ def test_a_port_is_a_number_of_16_bits(text):
 
 @pytest.mark.parametrize("text", ["", "-1", "65536", "https"])
 def test_no_other_port_is_tried(text):
-    with pytest.raises(argparse.ArgumentTypeError, match="is no port: they are 1 to 65535"):
+    with pytest.raises(argparse.ArgumentTypeError, match="is not a port from 1 to 65535"):
         port(text)
 
 
 @pytest.mark.parametrize(
     ("command", "said"),
     [
-        (["run", "--record-decisions=-1"], "--record-decisions: '-1' is no number from 0 up"),
-        (["shadow", "--decisions=0"], "--decisions: '0' is no number from 1 up"),
-        (["simulate", "--fill-limit=x"], "--fill-limit: 'x' is no number from 1 up"),
-        (["simulate", "--at-least=0"], "--at-least: '0' is no number from 1 up"),
-        (["page", "--port=70000"], "--port: '70000' is no port"),
-        (["pending", "--scheduler-port=x"], "--scheduler-port: 'x' is no port"),
+        (["run", "--record-decisions=-1"], "--record-decisions: '-1' is not a number from 0 up"),
+        (["shadow", "--decisions=0"], "--decisions: '0' is not a number from 1 up"),
+        (["simulate", "--fill-limit=x"], "--fill-limit: 'x' is not a number from 1 up"),
+        (["simulate", "--at-least=0"], "--at-least: '0' is not a number from 1 up"),
+        (["page", "--port=70000"], "--port: '70000' is not a port"),
+        (["pending", "--scheduler-port=x"], "--scheduler-port: 'x' is not a port"),
     ],
 )
 def test_commands_say_which_flag_wants_what(command, said, capsys):

@@ -6,9 +6,9 @@ import json
 
 import pytest
 
-from scheduler.app.reach import ReachError
-from scheduler.cli import reaching
+from scheduler.cli import remote
 from scheduler.cli.main import main
+from scheduler.remote.leader import ReachError
 from tests.cli.test_explain import FakeScheduler, scheduler  # noqa: F401 (a fixture)
 
 
@@ -26,12 +26,12 @@ def test_of_another_namespace_or_all(scheduler, capsys, flags, total):  # noqa: 
 
 
 def test_a_scheduler_that_refuses_is_quoted(scheduler, capsys, monkeypatch):  # noqa: F811
-    async def refuse(self):
-        raise ReachError("the scheduler may not show you this")
+    async def refuse(self, selector):
+        raise ReachError("the scheduler denied access")
 
     monkeypatch.setattr(FakeScheduler, "pending", refuse)
     assert main(["pending"]) == 1
-    assert capsys.readouterr().err == "berth: error: the scheduler may not show you this\n"
+    assert capsys.readouterr().err == "berth: error: the scheduler denied access\n"
 
 
 def test_the_flags_lead_to_the_scheduler(monkeypatch):
@@ -51,8 +51,16 @@ def test_the_flags_lead_to_the_scheduler(monkeypatch):
     async def connection_of(namespace):
         return None
 
-    monkeypatch.setattr("scheduler.app.reach.through_api_server", through)
-    monkeypatch.setattr(reaching, "connection_of", connection_of)
+    monkeypatch.setattr("scheduler.remote.leader.through_api_server", through)
+    monkeypatch.setattr(remote, "connection_of", connection_of)
     flags = ["--scheduler-namespace", "sched", "--lease-name", "mine", "--scheduler-port", "4433"]
     assert main(["pending", *flags]) == 1
     assert (places[0].namespace, places[0].lease, places[0].port) == ("sched", "mine", 4433)
+
+
+def test_selector_and_wide_output(scheduler, capsys):  # noqa: F811
+    assert main(["-n", "lab", "pending", "-A", "-l", "app=web", "-o", "wide"]) == 0
+    headings, row = capsys.readouterr().out.splitlines()[1:3]
+    assert (headings.split()[-3:], row.split()[-1]) == (["SCHEDULER", "STATE", "NAMES"], "big")
+    assert main(["pending", "-l", "=web"]) == 2
+    assert scheduler.asked == ["app=web"]

@@ -8,7 +8,7 @@ import pytest
 import yaml
 
 from scheduler.app import process
-from scheduler.app.problems import SettingsError, StartError
+from scheduler.assembly.errors import SettingsError, StartError
 from scheduler.cli.main import main
 
 FILE = """\

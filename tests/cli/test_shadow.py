@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
 from scheduler.cli.main import main
+from scheduler.shadow.report import Outcome, Tally
+from scheduler.shadow.service import ShadowService
+from tests.shadow.test_report import observation
 
 
 @pytest.mark.parametrize(
     ("flags", "said"),
     [
-        (["--decisions", "0"], "argument --decisions: '0' is no number from 1 up"),
+        (["--decisions", "0"], "argument --decisions: '0' is not a number from 1 up"),
         (["--decisions", "x"], "argument --decisions"),
         (["--fail-below", "101"], "argument --fail-below"),
         (["--for", "soon"], "argument --for"),
@@ -64,3 +68,31 @@ def test_a_context_that_the_kubeconfig_does_not_have(tmp_path, capsys: pytest.Ca
 def test_a_kubeconfig_that_is_not_there(tmp_path, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["shadow", "--kubeconfig", str(tmp_path / "nowhere")]) == 2
     assert "nowhere" in capsys.readouterr().err
+
+
+@pytest.fixture
+def tally(monkeypatch: pytest.MonkeyPatch) -> Tally:
+    """The observations that the command ends with, on a cluster with version skew."""
+    counted = Tally(["other"])
+
+    async def run(_service):
+        return replace(counted.report(), version_warning="Version skew: 1.34")
+
+    monkeypatch.setattr(ShadowService, "run", run)
+    return counted
+
+
+@pytest.mark.parametrize("flags", [[], ["--fail-below=0"], ["--fail-below=99", "-o", "json"]])
+def test_it_fails_if_no_decision_was_seen(tally: Tally, flags: list[str], capsys) -> None:
+    assert main(["shadow", *flags]) == 1
+    assert "no decision of other was compared" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(("threshold", "code"), [("29", 0), ("29.1", 1)])
+def test_headline_and_threshold_use_exact_agreement(tally: Tally, threshold: str, code: int, capsys) -> None:
+    for outcome in [Outcome.AGREED] * 29 + [Outcome.OTHER_ORDER] * 40 + [Outcome.SAMPLED] * 31:
+        tally.add(observation(outcome))
+    assert main(["shadow", "--fail-below", threshold]) == code
+    output = capsys.readouterr().out
+    assert output.startswith("29.00% of 100 decisions of other agree exactly")
+    assert "Version skew: 1.34" in output

@@ -5,16 +5,20 @@ from __future__ import annotations
 import json
 import platform
 
+import pytest
+
 from scheduler.cli.main import main
 from scheduler.version import KUBERNETES_VERSION, __version__
 
 
+@pytest.mark.compiled
 def test_text(capsys):
     assert main(["version"]) == 0
     text = f"berth {__version__}, kube-scheduler {KUBERNETES_VERSION}, Python {platform.python_version()}"
     assert capsys.readouterr().out == f"{text}, compiled kernels\n"
 
 
+@pytest.mark.compiled
 def test_json(capsys):
     assert main(["version", "-o", "json"]) == 0
     assert json.loads(capsys.readouterr().out) == {

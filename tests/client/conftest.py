@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from scheduler.client.http import Session
+from scheduler.client.transport.session import Session
 from tests.fakes.apiserver import FakeApiServer
 from tests.fakes.direct import DirectSession
 

@@ -12,6 +12,7 @@ import pytest
 import trustme
 import yaml
 
+from scheduler.client import auth
 from scheduler.client.auth import AuthError, connect, in_cluster
 
 AUTHORITY = trustme.CA()
@@ -198,6 +199,36 @@ class TestInCluster:
         (account / "token").write_text("")
         assert await header(connection, renew=True) == "Bearer one"
         assert "the last token stays in use" in caplog.text
+
+    @pytest.mark.parametrize(
+        ("variable", "options", "token"),
+        [
+            (True, {}, "abc"),
+            (True, {"context": "c", "prefer_in_cluster": True}, "abc"),
+            (True, {"prefer_in_cluster": True}, "one"),
+            (False, {}, "one"),
+        ],
+    )
+    async def test_precedence_of_a_kubeconfig(self, account, kubeconfig, monkeypatch, variable, options, token):
+        monkeypatch.setattr(auth, "_SERVICE_ACCOUNT", account)
+        monkeypatch.setenv("HOME", str(account))
+        monkeypatch.setenv("KUBECONFIG", kubeconfig({"token": "abc"}) if variable else "")
+        assert await header(await connect(**options)) == f"Bearer {token}"
+        with pytest.raises(AuthError, match="kubeconfig"):
+            await connect(context="unknown")
+
+    def test_reads_an_ipv6_address_and_the_namespace(self, account, monkeypatch):
+        monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "::1")
+        (account / "namespace").write_text("shop")
+        connection = in_cluster(account=account)
+        assert (connection.base_url, connection.namespace) == ("https://[::1]:443", "shop")
+
+    def test_does_not_import_the_client_library(self, account):
+        code = (
+            "import pathlib, sys; from scheduler.client.auth import in_cluster;"
+            "in_cluster(account=pathlib.Path(sys.argv[1])); sys.exit('kubernetes_asyncio' in sys.modules)"
+        )
+        assert subprocess.run([sys.executable, "-c", code, account], check=False).returncode == 0
 
     async def test_without_its_files_says_what_is_missing(self, account):
         (account / "token").unlink()

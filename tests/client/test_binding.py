@@ -6,11 +6,12 @@ import asyncio
 import json
 
 import pytest
+from aiohttp import web
 
 from scheduler.client.auth import Connection
 from scheduler.client.binding import Binder, BindSettings, binding_body
 from scheduler.client.errors import ApiError, BindConflictError, BindTimeoutError, PodGoneError
-from scheduler.client.http import Session
+from scheduler.client.transport.session import Session
 from tests.fakes.apiserver import no_answer, pod, reply, slow, status
 
 POD = "/api/v1/namespaces/ns/pods/a"
@@ -23,7 +24,15 @@ CONFLICT = status(
 )
 QUICK = BindSettings(request_timeout=0.3, backoff_base=0.001, backoff_cap=0.01)
 
+
+async def login_page(request):
+    return web.Response(text="<html>Sign in</html>")
+
+
 LOST = {
+    "307": reply({}, 307),
+    "302": reply({}, 302),
+    "a login page": login_page,
     "connection cut": no_answer(),
     "timeout": slow(0.6, DONE),
     "504": status(504, "Timeout"),
@@ -85,9 +94,9 @@ class TestLostAnswer:
 
     async def test_is_resolved_even_if_reading_fails_at_first(self, server, bind, lost):
         server.on("POST", BINDING, lost)
-        server.on("GET", POD, no_answer(), status(503), status(403), reply("<html>"), OURS)
+        server.on("GET", POD, no_answer(), status(503), status(403), reply("no route", 404), reply("<html>"), OURS)
         await bind()
-        assert sent(server) == ["POST", "GET", "GET", "GET", "GET", "GET"]
+        assert sent(server) == ["POST", "GET", "GET", "GET", "GET", "GET", "GET"]
 
 
 async def test_our_own_earlier_bind_met_by_the_second_attempt_is_a_success(server, bind):
@@ -121,7 +130,8 @@ async def test_a_pod_seen_unbound_to_the_end_is_given_up(server, bind):
     server.on("GET", POD, UNBOUND)
     with pytest.raises(BindTimeoutError, match="pod ns/a is not bound after 4 attempts"):
         await bind()
-    assert sent(server) == ["POST", "GET"] * 4
+    assert sent(server)[:8] == ["POST", "GET"] * 4
+    assert "POST" not in sent(server)[8:]
 
 
 async def test_a_server_that_fails_to_the_end_is_named_as_the_reason(server, bind):
@@ -171,3 +181,22 @@ async def test_a_conflict_after_a_bind_that_may_have_worked_is_looked_into(serve
     server.on("GET", POD, OURS)
     await Binder(session, QUICK).bind("ns", "a", "uid-a", "n1", lost=True)
     assert sent(server) == ["POST", "GET"]
+
+
+@pytest.mark.parametrize("response", LOST.values(), ids=LOST.keys())
+async def test_a_bind_without_a_task_reports_an_unknown_outcome(server, direct, response):
+    server.on("POST", BINDING, response)
+    outcome = asyncio.get_running_loop().create_future()
+    assert Binder(direct, QUICK).begin("ns", "a", "uid-a", "n1", outcome.set_result)
+    assert await outcome is None
+
+
+@pytest.mark.parametrize("retry", [307, 403, 429, 500, 504])
+@pytest.mark.parametrize("lost", [False, True])
+async def test_a_bind_that_lands_after_its_retries_have_failed_is_a_success(server, session, retry, lost):
+    """Failing would free room that the pod then takes."""
+    server.on("POST", BINDING, *([] if lost else [status(504)]), status(retry))
+    server.on("GET", POD, *[UNBOUND] * 8, OURS)
+    binder = Binder(session, BindSettings(backoff_base=0.001, backoff_cap=0.01))
+    await binder.bind("ns", "a", "uid-a", "n1", lost=lost)
+    assert len(server.seen("GET")) == 9

@@ -42,7 +42,7 @@ def test_what_is_no_status_is_told_with_what_was_asked_for():
 def test_nulls_are_absent():
     error = error_from_status(status(code=404, reason=None, message=None, details=None))
     assert error.is_not_found
-    assert str(error) == "the server answered with status 404"
+    assert str(error) == "the server responded with status 404"
 
 
 @pytest.mark.parametrize(

@@ -164,7 +164,7 @@ class TestWithoutATask:
         await eventually(lambda: events.dropped == 1)
         assert len(server.requests) == 1
 
-    @pytest.mark.parametrize("trouble", [no_answer(), status(429, "TooManyRequests")])
+    @pytest.mark.parametrize("trouble", [no_answer(), status(429, "TooManyRequests"), status(401)])
     async def test_trouble_is_left_to_patience(self, server, direct, writer, trouble):
         server.on("POST", EVENTS, trouble, OK)
         events = writer()

@@ -114,7 +114,7 @@ class TestIndexOnly:
     def test_a_handler_that_comes_too_late_is_refused(self):
         informer, _ = informer_with_log(KeepPolicy.INDEX)
         informer.upsert(pod("a", 1))
-        with pytest.raises(ValueError, match="a handler for pods was added after objects had been let go"):
+        with pytest.raises(ValueError, match="a handler for pods was added after objects were discarded"):
             informer.add_handler(lambda old, new: None)
 
 
@@ -169,5 +169,5 @@ class TestWholeObjects:
     def test_can_not_be_had_of_objects_that_came_before(self):
         informer, _ = informer_with_log(KeepPolicy.INDEX)
         informer.upsert(pod("a", 1))
-        with pytest.raises(ValueError, match="whole pods were asked for after objects had been let go"):
+        with pytest.raises(ValueError, match="whole pods were asked for after objects were discarded"):
             informer.keep_whole(lambda _: True)

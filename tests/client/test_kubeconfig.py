@@ -1,64 +1,56 @@
-"""Reading configuration needs little of kubernetes_asyncio, and leaves the rest to whoever imports it."""
+"""Berth presents the identity that kubectl presents for each kubeconfig of the table."""
 
-from __future__ import annotations
-
-import subprocess
-import sys
-from importlib.util import find_spec
+import os
+import re
+from contextlib import nullcontext
+from unittest.mock import patch
 
 import pytest
 
-from scheduler.client import kubeconfig
+from scheduler.client.auth import AuthError, connect
+from scheduler.client.errors import ConnectError
+from scheduler.client.transport.session import Session
+from tests.fakes.kubeconfigs import CASES, A, Case, config, prepared, token, write_config
 
 
-def run(code):
-    """What a fresh Python prints."""
-    done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
-    return done.stdout.split()
+async def run(case, home):
+    fails = isinstance(case.expected, str)
+    outcome = pytest.raises((AuthError, ConnectError), match=re.escape(case.expected)) if fails else nullcontext()
+    async with prepared(case, home) as env:
+        with patch.dict(os.environ, env, clear=True), outcome:
+            async with Session(await connect(context=case.context)) as session:
+                await session.request("GET", "/identity")
 
 
-def test_the_generated_client_is_not_loaded():
-    told = run(
-        "import sys\n"
-        "from scheduler.client.kubeconfig import loaders\n"
-        "config, configuration = loaders()\n"
-        "print(config.load_kube_config.__module__, configuration.__name__)\n"
-        "print(sum(name.startswith('kubernetes_asyncio') for name in sys.modules))\n"
-    )
-    assert told == ["kubernetes_asyncio.config.kube_config", "Configuration", "0"]
+@pytest.mark.parametrize("name", CASES)
+async def test_table(name, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    await run(CASES[name], tmp_path)
 
 
-def test_the_whole_package_can_be_imported_afterwards():
-    told = run(
-        "from scheduler.client.kubeconfig import loaders\n"
-        "loaders()\n"
-        "import kubernetes_asyncio.client\n"
-        "print(kubernetes_asyncio.client.CoreV1Api.__name__, kubernetes_asyncio.client.ApiClient.__name__)\n"
-    )
-    assert told == ["CoreV1Api", "ApiClient"]
+async def test_the_table_detects_a_wrong_identity(tmp_path):
+    with pytest.raises(AssertionError, match="the servers saw"):
+        await run(Case([A], token("b")), tmp_path)
 
 
-def test_the_package_as_it_is_serves_where_it_was_imported_before():
-    told = run(
-        "import kubernetes_asyncio.client\n"
-        "from scheduler.client.kubeconfig import loaders\n"
-        "print(loaders()[1] is kubernetes_asyncio.client.Configuration)\n"
-    )
-    assert told == ["True"]
+@pytest.mark.parametrize(
+    ("content", "message"),
+    [
+        (config(current_context=""), "current-context is not set"),
+        (config(clusters=[]), "cluster 'a' is not defined"),
+        (config(), "the server must be a URL"),
+        ("users: &a [*a]", "cannot read"),
+        ("token: hunter2: x", "line 1 is not valid YAML"),
+    ],
+    ids=["no context", "no cluster", "no server", "cycle", "syntax"],
+)
+async def test_an_unusable_file_is_rejected_without_quoting_secrets(tmp_path, content, message):
+    with pytest.raises(AuthError, match=message) as raised:
+        await connect(write_config(tmp_path, content, SERVER=""))
+    assert "hunter2" not in str(raised.value)
 
 
-def test_a_package_that_is_laid_out_in_another_way_is_imported_whole(monkeypatch):
-    monkeypatch.setattr(kubeconfig, "_without_client", _no_such_module)
-    monkeypatch.delitem(sys.modules, "kubernetes_asyncio", raising=False)
-    config, configuration = kubeconfig.loaders.__wrapped__()
-    assert (config.__name__, configuration.__name__) == ("kubernetes_asyncio.config", "Configuration")
-
-
-def _no_such_module():
-    raise ImportError
-
-
-def test_what_is_missing_is_told(monkeypatch):
-    monkeypatch.setattr(kubeconfig, "find_spec", lambda name: None if name == "kubernetes_asyncio" else find_spec(name))
-    with pytest.raises(ImportError, match="not installed"):
-        kubeconfig._without_client()
+async def test_a_tilde_is_expanded(tmp_path, monkeypatch):
+    monkeypatch.setenv("HOME", str(tmp_path))
+    write_config(tmp_path, A, SERVER="https://a.invalid")
+    assert (await connect("~/config")).base_url == "https://a.invalid"

@@ -69,11 +69,11 @@ class Leases:
 
 
 class Candidate:
-    def __init__(self, leases, name, **options):
+    def __init__(self, leases, name, settings=SETTINGS, **options):
         self.events = []
         self.leaders = []
         self.elector = LeaderElector(
-            leases, SETTINGS, me=name, on_new_leader=self.leaders.append, now=lambda: 1.8e9 + now(), **options
+            leases, settings, me=name, on_new_leader=self.leaders.append, now=lambda: 1.8e9 + now(), **options
         )
         self.task = asyncio.create_task(self.elector.run(self.started, self.lost))
 
@@ -93,7 +93,8 @@ def now():
 
 
 @pytest.fixture
-async def leases():
+async def leases(monkeypatch):
+    monkeypatch.setattr("scheduler.client.lease._uptime", now, raising=False)
     return Leases()
 
 
@@ -242,13 +243,13 @@ async def test_releasing_what_another_one_holds_does_nothing(leases):
     assert leases.holder == "other"
 
 
-async def test_releasing_gives_up_after_the_renew_deadline(leases):
+async def test_releasing_gives_up_after_half_the_renew_deadline(leases):
     candidate = Candidate(leases, "me")
     await asyncio.sleep(3)
     await candidate.stop()
     leases.delay = 3600.0
     assert not await candidate.elector.release()
-    assert now() == pytest.approx(13)
+    assert now() == pytest.approx(8)
 
 
 async def test_a_lease_that_can_not_be_read_is_no_crash(leases):
@@ -276,3 +277,58 @@ def test_times_that_could_leave_two_leaders_are_refused(times, text):
 def test_no_two_candidates_have_the_same_identity():
     assert identity() != identity()
     assert identity().partition("_")[2].count("-") == 4
+
+
+async def test_one_hung_request_does_not_cost_the_lease(leases):
+    candidate = Candidate(leases, "me")
+    await asyncio.sleep(3)
+    leases.delay = 3600.0
+    await asyncio.sleep(2)  # the renewal at 4 s hangs
+    leases.delay = 0.0
+    await asyncio.sleep(4.5)
+    assert leases.lease["spec"]["renewTime"] == "2027-01-15T08:00:09.000000Z"
+    await asyncio.sleep(30)
+    assert candidate.events == [("started", 0)]
+    await candidate.stop()
+
+
+async def test_a_term_that_lapsed_while_the_host_was_suspended_is_not_resumed(leases, monkeypatch):
+    candidate = Candidate(leases, "me")
+    await asyncio.sleep(3)
+    leases.requests.clear()
+    monkeypatch.setattr("scheduler.client.lease._uptime", lambda: now() + 60)
+    assert not candidate.elector.is_leader
+    await asyncio.sleep(2)
+    assert (candidate.events[1:], leases.requests) == ([("lost", 4)], [])
+
+
+async def test_the_write_window_ends_with_the_lease_and_closes_at_the_renew_deadline(leases):
+    candidate = Candidate(leases, "me")
+    assert candidate.elector.write_window == 0
+    await asyncio.sleep(1)
+    leases.trouble = ApiError(500)
+    assert candidate.elector.write_window == pytest.approx(14)
+    await asyncio.sleep(8.5)
+    assert candidate.elector.write_window == pytest.approx(5.5)
+    await asyncio.sleep(1)
+    assert candidate.elector.write_window == 0
+
+
+async def test_the_term_never_outlasts_the_whole_seconds_in_the_lease(leases):
+    candidate = Candidate(leases, "me", LeaseSettings("berth-system", "berth", 4.9, 4.5, 1.0))
+    await asyncio.sleep(0.5)
+    leases.trouble = ApiError(500)
+    await asyncio.sleep(10)
+    assert candidate.events == [("started", 0), ("lost", 4)]
+
+
+async def test_a_deleted_lease_is_respected_until_it_would_have_expired(leases):
+    leases.hold("other")
+    candidate = Candidate(leases, "me")
+    await asyncio.sleep(1)
+    leases.lease = None
+    await asyncio.sleep(13.9)
+    assert candidate.events == []
+    await asyncio.sleep(5)
+    assert leases.holder == "me"
+    await candidate.stop()

@@ -41,5 +41,5 @@ def test_a_token_is_taken_only_if_it_is_there():
     limiter = RateLimiter(qps=10, burst=1)
     assert [limiter.take(0.0), limiter.take(0.0), limiter.take(0.05)] == [True, False, False]
     assert limiter.take(0.1)
-    limiter.give_back()
+    limiter.refund()
     assert limiter.take(0.1)

@@ -14,6 +14,7 @@ from scheduler.client.supervise import stop_task
 from tests.fakes.apiserver import (
     bookmark,
     event,
+    no_answer,
     page,
     pod,
     refusal,
@@ -109,23 +110,33 @@ class TestStreamedList:
             "fieldSelector": "status.phase!=Succeeded,status.phase!=Failed",
         }
 
-    async def test_that_breaks_half_way_is_begun_anew(self, server, session, informer, log, eventually):
+    async def test_that_breaks_half_way_is_replaced_by_pages(self, server, session, informer, log, eventually):
         by_watch(
             server,
             stream(event("ADDED", pod("a", 3)), event("ADDED", pod("b", 4)), end="cut"),
-            stream(event("ADDED", pod("a", 3)), END_OF_LIST, end="silence"),
+            reply(page(10, pod("a", 3))),
+            SILENT,
         )
         async with running(session, informer):
             await eventually(lambda: informer.has_synced)
-        assert versions(server) == ["list", "list"]
+        assert versions(server)[:2] == ["list", "page"]
         assert log == ["+a", "+b", "-b"]
 
 
 class TestPagedList:
-    @pytest.mark.parametrize("code", [400, 403, 404, 422])
-    async def test_is_used_where_a_streamed_list_is_refused(self, server, session, informer, eventually, code):
-        by_watch(server, status(code, "Invalid"), reply(page(10, pod("a", 3))), SILENT)
-        async with running(session, informer):
+    @pytest.mark.parametrize(
+        "failure",
+        [
+            *map(status, [307, 400, 403, 404, 410, 422, 429, 500, 504]),
+            stream(event("ERROR", refusal(500, "InternalError", "RequestWatchProgress is disabled"))),
+            stream(),
+            stream(b"}{\n"),
+            stream(event("ADDED", pod("a", 3)), end="silence"),
+        ],
+    )
+    async def test_is_used_after_any_failure_of_a_streamed_list(self, server, session, informer, eventually, failure):
+        by_watch(server, failure, reply(page(10, pod("a", 3))), SILENT)
+        async with running(session, informer, settings=WatchSettings(idle=2.0)):
             await eventually(lambda: len(server.requests) == 3)
             assert informer.has_synced
             assert len(informer) == 1
@@ -215,6 +226,12 @@ class TestResume:
             await eventually(lambda: log == ["+a"])
         assert versions(server) == ["list", "10", "10", "10", "10"]
 
+    @pytest.mark.parametrize("outage", [status(503), no_answer()])
+    async def test_is_not_delayed_by_the_long_backoff_of_lists(self, server, session, informer, eventually, outage):
+        by_watch(server, status(422), reply(page(10)), outage, SILENT)
+        async with running(session, informer, settings=WatchSettings(backoff_base=3600, backoff_cap=3600)):
+            await eventually(lambda: len(server.requests) == 4)
+
 
 class TestExpiredVersion:
     @pytest.mark.parametrize(
@@ -266,7 +283,7 @@ async def test_streams_that_end_at_once_three_times_lead_to_a_new_list(server, s
 
 
 class TestUnreadableInput:
-    async def test_an_object_is_skipped_and_named(self, server, session, informer, log, eventually, caplog):
+    async def test_an_object_is_named_and_delivered_in_part(self, server, session, informer, log, eventually, caplog):
         bad = pod("bad", 11) | {"spec": {"containers": "not a list"}}
         by_watch(
             server,
@@ -274,13 +291,11 @@ class TestUnreadableInput:
         )
         named = []
         async with running(session, informer, on_malformed=lambda *what: named.append(what)):
-            await eventually(lambda: log == ["+good"])
+            await eventually(lambda: log == ["+bad", "+good"])
         assert named == [("pods", "ns/bad")]
         assert "ns/bad" in caplog.text
 
-    async def test_an_object_that_becomes_unreadable_is_kept_in_its_last_state(
-        self, server, session, informer, log, eventually
-    ):
+    async def test_an_object_that_becomes_unreadable_is_not_removed(self, server, session, informer, log, eventually):
         bad = pod("a", 20) | {"spec": {"containers": "not a list"}}
         by_watch(
             server,
@@ -290,7 +305,7 @@ class TestUnreadableInput:
         )
         async with running(session, informer) as reflector:
             await eventually(lambda: reflector.resource_version == "30")
-        assert log == ["+a"]
+        assert log == ["+a", "~a"]
 
     async def test_a_deleted_object_goes_even_if_unreadable(self, server, session, informer, log, eventually):
         bad = pod("a", 11) | {"spec": {"containers": "not a list"}}

@@ -13,7 +13,7 @@ from scheduler.client.informer import Informer, KeepPolicy
 from scheduler.client.kinds import PODS
 from scheduler.client.reflector import Reflector, WatchSettings
 from scheduler.client.supervise import stop_task
-from tests.fakes.apiserver import bookmark, event, pod, refusal, status
+from tests.fakes.apiserver import bookmark, event, page, pod, refusal, status
 
 PATH = "/api/v1/pods"
 QUICK = WatchSettings(idle=5.0, backoff_base=0.001, backoff_cap=0.005)
@@ -82,6 +82,8 @@ class UnreliableServer:
             return await self.send(request, [event("ERROR", refusal(410, "Expired"))], None)
         if self.left and self.rng.random() < 0.1:
             return await status(self.rng.choice([429, 500, 503]), headers={"Retry-After": "0"})(request)
+        if "watch" not in request.query:
+            return web.json_response(page(self.version, *self.pods.values()))
         budget = self.rng.randrange(12) if self.left else None
         return await self.send(request, self.stream(request.query), budget)
 

@@ -31,7 +31,7 @@ class Holders:
 
         self.tasks[name] = asyncio.create_task(hold())
 
-    async def let_go(self, *names):
+    async def ungated_pods(self, *names):
         for name in names:
             self.gates[name].set()
         await settle()
@@ -43,9 +43,9 @@ async def test_no_more_than_the_limit_hold_slots_at_once():
         holders.ask(name, Rank.BIND)
     await settle()
     assert holders.order == ["a", "b"]
-    await holders.let_go("a")
+    await holders.ungated_pods("a")
     assert holders.order == ["a", "b", "c"]
-    await holders.let_go("b", "c")
+    await holders.ungated_pods("b", "c")
     assert holders.slots.held == 0
 
 
@@ -54,7 +54,7 @@ async def test_a_freed_slot_goes_to_a_bind_before_older_events_and_patches():
     for name, rank in [("first", Rank.EVENT), ("event", Rank.EVENT), ("patch", Rank.STATUS), ("bind", Rank.BIND)]:
         holders.ask(name, rank)
     await settle()
-    await holders.let_go("first", "bind", "patch", "event")
+    await holders.ungated_pods("first", "bind", "patch", "event")
     assert holders.order == ["first", "bind", "patch", "event"]
 
 
@@ -64,7 +64,7 @@ async def test_reserved_slots_are_for_binds_only():
         holders.ask(name, rank)
     await settle()
     assert holders.order == ["e1", "b"]
-    await holders.let_go("e1", "b", "e2")
+    await holders.ungated_pods("e1", "b", "e2")
     assert holders.order == ["e1", "b", "e2"]
 
 
@@ -78,17 +78,30 @@ async def test_whoever_is_cancelled_leaves_no_slot_held(at):
     if at == "while waiting":
         holders.tasks["b"].cancel()
         await settle()
-        await holders.let_go("a")
+        await holders.ungated_pods("a")
     else:
         holders.gates["a"].set()
         await asyncio.sleep(0)  # a goes on: b's turn is set, and b has not run yet
         holders.tasks["b"].cancel()
         await settle()
     assert holders.order == ["a", "c"]
-    await holders.let_go("c")
+    await holders.ungated_pods("c")
     assert slots.held == 0
 
 
 def test_reserving_all_slots_is_refused():
     with pytest.raises(ValueError, match="of 4 slots, 4 can't be reserved"):
         Slots(4, reserved=4)
+
+
+async def test_a_holder_and_its_waiters_can_be_cancelled_together():
+    slots = Slots(1)
+    holders = Holders(slots)
+    for name in "abc":
+        holders.ask(name, Rank.BIND)
+    await settle()
+    for task in holders.tasks.values():
+        task.cancel()
+    results = await asyncio.gather(*holders.tasks.values(), return_exceptions=True)
+    assert [type(result) for result in results] == [asyncio.CancelledError] * 3
+    assert slots.held == 0

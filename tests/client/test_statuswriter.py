@@ -16,7 +16,7 @@ from scheduler.client.errors import ApiError
 from scheduler.client.slots import Rank, Slots
 from scheduler.client.status import StatusPatch
 from scheduler.client.statuswriter import StatusWriter
-from tests.fakes.apiserver import gated, reply, status
+from tests.fakes.apiserver import gated, pod, reply, status
 
 OK = reply({})
 
@@ -91,7 +91,7 @@ async def test_patches_are_taken_again_once_the_bind_has_failed(server, writer):
 
 
 async def test_only_so_many_bound_pods_are_remembered_the_latest(server, writer, monkeypatch):
-    monkeypatch.setattr(statuswriter, "_REMEMBERED", 10)
+    monkeypatch.setattr(statuswriter, "_MAX_BOUND_UIDS", 10)
     server.on("PATCH", path("0"), OK)
     for number in range(11):
         writer.bind_begins(f"uid-{number}")
@@ -102,7 +102,7 @@ async def test_only_so_many_bound_pods_are_remembered_the_latest(server, writer,
 
 
 async def test_a_bind_that_is_tried_again_makes_its_pod_the_latest(server, writer, monkeypatch):
-    monkeypatch.setattr(statuswriter, "_REMEMBERED", 2)
+    monkeypatch.setattr(statuswriter, "_MAX_BOUND_UIDS", 2)
     for uid in ("uid-a", "uid-b", "uid-a", "uid-c"):
         writer.bind_begins(uid)
     writer.patch(patch("too late"))
@@ -128,7 +128,7 @@ async def test_what_will_not_change_is_not_repeated(server, writer, code):
 async def test_nothing_pends_and_nothing_is_waited_for_where_there_is_no_patch(writer):
     assert writer.pending("uid-a") is None
     await writer.written("uid-a")
-    await writer.answered("uid-a")
+    await writer.wait_for_response("uid-a")
     assert await writer.drain(0)
 
 
@@ -149,3 +149,42 @@ async def test_what_takes_too_long_is_given_up(server, writer, eventually):
     assert not await writer.drain(0.01)
     assert writer.pending("uid-a") is None
     gate.set()
+
+
+class TestPrecondition:
+    @pytest.fixture
+    def write(self, server, session, slots):
+        """Write one patch with `cached` as the pod's known version, and return the preconditions that were sent."""
+
+        async def write(*stored, cached="5"):
+            server.on("GET", "/api/v1/namespaces/ns/pods/a", *map(reply, stored))
+            options = {"within": 5.0, "attempts": 2, "backoff": (0.001, 0.01), "rng": random.Random(1)}
+            writer = StatusWriter(session, slots, unbound_version=lambda uid: cached, **options)
+            writer.patch(patch("no room"))
+            await writer.written("uid-a")
+            return [request.body["metadata"]["resourceVersion"] for request in server.seen("PATCH")]
+
+        return write
+
+    async def test_a_current_cache_costs_no_read(self, server, write):
+        server.on("PATCH", path(), OK)
+        assert await write() == ["5"]
+        assert server.seen("GET") == []
+
+    async def test_a_pod_that_is_not_cached_is_read_first(self, server, write):
+        server.on("PATCH", path(), OK)
+        assert await write(pod("a", 7), cached="") == ["7"]
+
+    async def test_changes_by_others_do_not_use_up_the_attempts(self, server, write):
+        server.on("PATCH", path(), *[status(409, "Conflict")] * 3, OK)
+        assert await write(pod("a", 6), pod("a", 7), pod("a", 8)) == ["5", "6", "7", "8"]
+
+    async def test_a_pod_that_always_changes_is_given_up(self, server, write, caplog):
+        server.on("PATCH", path(), status(409, "Conflict"))
+        assert len(await write(*(pod("a", version) for version in range(6, 99)))) == 10
+        assert "error updating pod ns/a" in caplog.text
+
+    @pytest.mark.parametrize("stored", [pod("a", 6, node="n"), pod("a", 6, uid="new")], ids=["bound", "replaced"])
+    async def test_the_patch_is_dropped_if_the_pod_is(self, server, write, stored):
+        server.on("PATCH", path(), status(409, "Conflict"), OK)
+        assert await write(stored) == ["5"]

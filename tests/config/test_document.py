@@ -37,7 +37,7 @@ def test_yaml_and_json_become_plain_values(text, value):
         ("a: {b: {c: 1, c: 1}}\na: 1\n", ['line 2: key "a" already set in map', 'line 1: key "c" already set in map']),
         ("1: a\n", ["line 1: key 1 is not a string"]),
         ("a: 1\n---\nb: 1\n", ["holds 2 documents where one is expected"]),
-        (b"a: \xff", ["not UTF-8: invalid start byte at byte 3"]),
+        (b"a: \xff", ["not UTF-8 text: invalid start byte at byte 3"]),
         ("[" * 100_000, ["not a configuration: nested too deeply"]),
         ('{"a":' * 100_000, ["not a configuration: nested too deeply"]),
     ],
@@ -59,3 +59,15 @@ def test_what_is_no_yaml_is_refused_with_its_place(text):
 def test_numbers_beyond_reason_are_refused(text):
     with pytest.raises(ConfigError, match="not a configuration: Exceeds the limit"):
         parse_document(text, source="f")
+
+
+@pytest.mark.parametrize("value", ["!!bool x", "!!int ''", "!!float ''", "!!timestamp x", "!!map [a]", "!!map a"])
+def test_a_value_that_does_not_match_its_tag_is_rejected(value: str) -> None:
+    with pytest.raises(ConfigError):
+        parse_document(f"key: {value}", source="f")
+
+
+@pytest.mark.parametrize("text", ['{"a": NaN}', '{"a": 1e999}', "a: .nan", "a: -.inf"])
+def test_non_finite_numbers_are_rejected(text: str) -> None:
+    with pytest.raises(ConfigError, match="not a valid JSON number"):
+        parse_document(text, source="")

@@ -2,21 +2,25 @@
 
 from __future__ import annotations
 
+import asyncio
 import random
+from concurrent.futures import Future
+from contextlib import asynccontextmanager
 from typing import TYPE_CHECKING, Any
 
-from scheduler.app.assembly import assemble, connect
-from scheduler.app.profiles import build_profiles
+from scheduler.assembly.build import assemble, connect
+from scheduler.assembly.profiles import build_profiles
 from scheduler.cache.state import ClusterState
 from scheduler.client.events import EventRecorder
 from scheduler.client.kinds import NODES, PODS
 from scheduler.client.memory import MemoryCluster, MemoryWriter
+from scheduler.concurrency.suspension import wait_for
 from scheduler.config.features import FeatureGates
 from scheduler.config.load import default_config
 from scheduler.cycle.scheduler import Scheduler
 from scheduler.framework.handle import Handle
-from scheduler.framework.interface import POINTS, BindPlugin, Plugin, ScorePlugin
-from scheduler.framework.profile import Profile
+from scheduler.framework.interface import POINTS, BindPlugin, Plugin, PreFilterPlugin, ScorePlugin
+from scheduler.framework.runtime.profile import Profile
 from scheduler.metrics.scheduler_metrics import SchedulerMetrics
 from scheduler.plugins.default_binder import DefaultBinder
 from scheduler.plugins.priority_sort import PrioritySort
@@ -25,7 +29,7 @@ from scheduler.queue.queue import SchedulingQueue
 from tests.builders import NodeBuilder, PodBuilder
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
+    from collections.abc import AsyncIterator, Callable, Mapping
 
     from scheduler.api.objects import Pod, PodCondition
     from scheduler.client.interface import Writer
@@ -179,3 +183,35 @@ class Rig:
             if any(entry.pod.name == name for entry in entries):
                 return place
         return "in flight" if self.queue.in_flight.find(("default", name)) else ""
+
+
+class Suspending(PreFilterPlugin):
+    """Suspends the first attempt of the pod named "slow" until `response` is set."""
+
+    name = "Suspending"
+
+    def __init__(self) -> None:
+        self.response: Future[None] = Future()
+        self.reached = asyncio.Event()
+
+    def pre_filter(self, cycle: Any) -> None:
+        if cycle.pod.name == "slow":
+            self.reached.set()
+            wait_for(self.response)
+
+
+@asynccontextmanager
+async def suspended(rig: Rig) -> AsyncIterator[None]:
+    """Run the scheduler, run the body while the attempt of the pod "slow" is suspended, and let the attempt end."""
+    plugin, profile = Suspending(), rig.scheduler.profiles[PROFILE]
+    profile.pre_filter = [*profile.pre_filter, plugin]
+    running = asyncio.create_task(rig.scheduler.run())
+    try:
+        await plugin.reached.wait()
+        yield
+        plugin.response.set_result(None)
+        await rig.scheduler.lock.between_attempts(asyncio.sleep(0))
+        await rig.scheduler.settle()
+    finally:
+        rig.scheduler.stop()
+        await running

@@ -169,21 +169,21 @@ class TestWhatIsBeingWritten:
         desk = Desk(pod("p").set("status.conditions", [CONDITION]), writer=make)
         return desk, writers[0]
 
-    def test_a_verdict_is_written_that_differs_from_it_though_not_from_what_was_there_before(self):
+    async def test_a_verdict_is_written_that_differs_from_it_though_not_from_what_was_there_before(self):
         desk, writer = self.desk()
         desk.fail(refusal("passing"))
         desk.fail(refusal())
         writer.write()
         assert desk.rig.condition("p").message == NO_ROOM
 
-    def test_the_same_is_not_written_again(self):
+    async def test_the_same_is_not_written_again(self):
         desk, writer = self.desk()
         desk.fail(refusal("passing", nominated="n"))
         under_way = writer.pending
         desk.fail(refusal("passing", nominated="n"))
         assert writer.pending is under_way
 
-    def test_a_nomination_is_taken_back(self):
+    async def test_a_nomination_is_taken_back(self):
         desk, writer = self.desk()
         desk.fail(refusal(nominated="n"))
         desk.fail(refusal(nominated=""))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from scheduler.api.kinds import built_in
 from scheduler.api.objects import DeviceClass, Namespace, ObjectMeta, Service
 from scheduler.client.kinds import NAMESPACES, SERVICES
 from scheduler.framework.events import ActionType, EventHint, EventResource
@@ -20,6 +21,7 @@ def rig_with(resource, actions, **more):
     """A rig whose only filter turns pods down on node "n" and asks for some events."""
     plugin = Filter("A", {"n": NO})
     plugin.hints = [EventHint(resource, actions)]
+    plugin.watches = built_in("DeviceClass")
     rig = Rig(plugin, **more)
     rig.put(node("n"))
     return rig, plugin

@@ -109,7 +109,7 @@ async def test_a_pod_that_waits_at_permit_is_turned_down_and_backs_off():
     rig.put(node("n"), pod("p"))
     rig.scheduler.schedule_next()
     await turns()
-    assert rig.scheduler.turn_down(rig.pod("p").metadata.uid, "DefaultPreemption")
+    assert rig.scheduler.preempt_in_memory(rig.pod("p").metadata.uid, "DefaultPreemption")
     await rig.scheduler.settle()
     assert rig.condition("p").reason == "SchedulerError"
     assert rig.condition("p").message == "waiting on permit for pod: preempted"
@@ -130,12 +130,12 @@ async def test_a_pod_in_prebind_is_turned_down_and_backs_off():
     rig.scheduler.schedule_next()
     await turns()
     uid = rig.pod("p").metadata.uid
-    assert rig.scheduler.turn_down(uid, "DefaultPreemption")
+    assert rig.scheduler.preempt_in_memory(uid, "DefaultPreemption")
     await rig.scheduler.settle()
     assert rig.condition("p").message == 'running PreBind plugin "B": preempted by DefaultPreemption'
     assert rig.where("p") == "backoff"
     assert not rig.state.assumed
-    assert not rig.scheduler.turn_down(uid, "DefaultPreemption")
+    assert not rig.scheduler.preempt_in_memory(uid, "DefaultPreemption")
 
 
 async def test_one_that_gets_done_nevertheless_is_turned_down_by_nobody_in_particular():
@@ -148,8 +148,8 @@ async def test_one_that_gets_done_nevertheless_is_turned_down_by_nobody_in_parti
     rig.put(node("n"), pod("p"))
     rig.scheduler.schedule_next()
     await turns()
-    assert rig.scheduler.turn_down(rig.pod("p").metadata.uid, "DefaultPreemption")
-    assert rig.scheduler.turn_down(rig.pod("p").metadata.uid, "DefaultPreemption")
+    assert rig.scheduler.preempt_in_memory(rig.pod("p").metadata.uid, "DefaultPreemption")
+    assert rig.scheduler.preempt_in_memory(rig.pod("p").metadata.uid, "DefaultPreemption")
     await rig.scheduler.settle()
     assert rig.condition("p").message == "preempted by DefaultPreemption"
     assert rig.where("p") == "backoff"
@@ -159,7 +159,7 @@ async def test_a_bound_pod_can_not_be_turned_down():
     rig = Rig()
     rig.put(node("n"), pod("p"))
     await rig.step()
-    assert not rig.scheduler.turn_down(rig.pod("p").metadata.uid, "DefaultPreemption")
+    assert not rig.scheduler.preempt_in_memory(rig.pod("p").metadata.uid, "DefaultPreemption")
 
 
 async def test_evictions_can_be_waited_for():

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from scheduler.cycle.sampling import Places, nodes_to_find
+from scheduler.cycle.sampling import FeasiblePositions, nodes_to_find
 
 
 @pytest.mark.parametrize(
@@ -35,7 +35,7 @@ def test_how_many_feasible_nodes_are_enough(percentage, nodes, expected):
 
 def run(fits, start, wanted):
     """The nodes found, and those that were looked at besides."""
-    found, seen = Places().sample(np.arange(len(fits)), start, np.flatnonzero(fits), wanted)
+    found, seen = FeasiblePositions().sample(np.arange(len(fits)), start, np.flatnonzero(fits), wanted)
     assert set(found.tolist()) <= set(seen.tolist())
     return found.tolist(), [row for row in seen.tolist() if not fits[row]]
 
@@ -74,7 +74,7 @@ def test_it_is_one_worker_of_kube_scheduler(fits, data):
 
 
 def test_places_are_found_anew_when_other_nodes_fit_or_the_order_is_another_one():
-    places = Places()
+    places = FeasiblePositions()
     order, fitting = np.array([2, 0, 1]), np.array([0, 2])
     assert places.sample(order, 0, fitting, 1)[0].tolist() == [2]
     assert places.sample(order, 1, fitting, 1)[0].tolist() == [0]

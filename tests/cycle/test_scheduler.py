@@ -254,16 +254,16 @@ class TestLoop:
         await asyncio.sleep(0)
         assert rig.node_of("c") == ""
 
-    async def test_it_tells_how_many_were_tried_without_a_pause(self):
+    async def test_it_tells_how_many_were_tried_without_a_pause(self, monkeypatch):
+        monkeypatch.setattr("scheduler.cycle.scheduler.TIME_SLICE", 60.0)
         rig = Rig(Filter("A"))
-        told: list[int] = []
-        rig.scheduler.on_tried = told.append
+        counts: asyncio.Queue[int] = asyncio.Queue()
+        rig.scheduler.on_tried = counts.put_nowait
         rig.put(node("n"), pod("a"), pod("b"))
         loop = asyncio.create_task(rig.scheduler.run())
-        await asyncio.sleep(0)
+        told = [await counts.get()]
         rig.put(pod("c"))
-        for _ in range(5):
-            await asyncio.sleep(0)
+        told.append(await counts.get())
         rig.scheduler.stop()
         await loop
         assert told == [2, 1]

@@ -58,7 +58,7 @@ class TestWhatItSees:
         cluster, profile, wanted = self.bench(Score("S", {"a": 1}))
         kept = decided(cluster, profile, wanted)
         kept.totals[0] += 1
-        with pytest.raises(SelfCheckError, match="plugin total, node a: 2 from the state as kept, 1 from a rebuilt"):
+        with pytest.raises(SelfCheckError, match="plugin total, node a: 2 from the cached state, 1 from a rebuilt"):
             check(profile, wanted, kept)
 
     def test_a_feasible_node_that_was_forgotten(self):

@@ -42,6 +42,7 @@ def test_berth_prints_each_line_that_is_quoted(printed: list[str], lines: list[s
 @cases("Berth")
 def test_nothing_that_would_help_is_left_out(printed: list[str], lines: list[str]) -> None:
     helps = printed[printed.index("Any one of these would help") + 1 :]
+    helps = [line for line in helps if not line.startswith("kubectl ")]  # the page quotes the sentences
     assert [line for line in lines if line in helps] == helps
 
 

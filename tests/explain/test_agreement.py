@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from scheduler.app.profiles import build_profiles
+from scheduler.assembly.profiles import build_profiles
 from scheduler.client.memory import MemoryCluster, MemoryWriter
 from scheduler.config.features import FeatureGates
 from scheduler.config.load import load_config
@@ -85,7 +85,7 @@ def test_a_node_that_does_not_fit_is_told_with_the_reason() -> None:
     found = of(pod("p"), node("n1"), node("n2").taint("gpu"), chosen="n2")
     assert (found.verdict, found.behind) == (Verdict.REFUSED, ("TaintToleration",))
     assert found.reasons == ("node(s) had untolerated taint(s)",)
-    assert str(found) == "n1 instead of n2, which TaintToleration turns down: node(s) had untolerated taint(s)"
+    assert str(found) == "n1 instead of n2, which TaintToleration rejects: node(s) had untolerated taint(s)"
 
 
 def test_a_node_that_a_prefilter_left_out_is_refused_by_it() -> None:
@@ -115,7 +115,7 @@ def test_no_node_where_one_was_chosen() -> None:
 def test_a_node_where_none_was_chosen() -> None:
     found = of(pod("p"), node("n1"), chosen="", refused_by=("NodePorts",))
     assert (found.verdict, found.best, found.behind) == (Verdict.PLACED, ("n1",), ("NodePorts",))
-    assert str(found) == "n1 instead of no node, where NodePorts turned nodes down"
+    assert str(found) == "n1 instead of no node, where NodePorts rejected nodes"
 
 
 @pytest.mark.parametrize("verdict", Verdict)

@@ -37,8 +37,11 @@ def test_there_is_nothing_to_compare_with_fewer_than_two_nodes(nodes: dict[str, 
     [
         (Comparison("a", "b", 176, (("X", 200), ("Y", -24))), "a leads b by 176 points: X +200, Y -24"),
         (Comparison("a", "b", 1, (("X", 1),)), "a leads b by 1 point: X +1"),
-        (Comparison("a", "b", 0, ()), "a and b tie, so one of the best was drawn"),
-        (Comparison("a", "b", 0, (("X", 3), ("Y", -3))), "a and b tie, so one of the best was drawn: X +3, Y -3"),
+        (Comparison("a", "b", 0, ()), "a and b tie, so one of the best was chosen at random"),
+        (
+            Comparison("a", "b", 0, (("X", 3), ("Y", -3))),
+            "a and b tie, so one of the best was chosen at random: X +3, Y -3",
+        ),
     ],
 )
 def test_in_words(comparison: Comparison, text: str) -> None:
@@ -85,7 +88,7 @@ class TestContrast:
     def test_nodes_that_tie(self) -> None:
         found = contrast(decision(ties=("n3", "n7"), X=(5, 5, 1)))
         assert found is not None
-        assert found.sentence == "n3 and n7 tie, so that chance drew"
+        assert found.sentence == "n3 and n7 tie, so the choice was random"
 
     def test_a_node_that_did_not_win(self) -> None:
         found = contrast(self.scored, "n3", node="n7")
@@ -95,13 +98,13 @@ class TestContrast:
     def test_a_node_that_was_turned_down(self) -> None:
         found = contrast(self.scored, "n9")
         assert found is not None
-        assert found.sentence == "n9 was turned down by NodeResourcesFit: Insufficient cpu"
+        assert found.sentence == "n9 was rejected by NodeResourcesFit: Insufficient cpu"
         assert found.rejected == self.scored.rejected[0]
 
     def test_a_node_that_was_left_out(self) -> None:
         found = contrast(self.scored, "n8")
         assert found is not None
-        assert found.sentence == "n8 was not looked at, as NodeAffinity left it out: node(s) out"
+        assert found.sentence == "n8 was not evaluated, as NodeAffinity left it out: node(s) out"
 
     def test_the_only_node_that_fits(self) -> None:
         only = Decision(

@@ -10,7 +10,7 @@ import pytest
 from scheduler.cycle.outcome import Failure
 from scheduler.explain.decision_view import ERROR, SCHEDULED, UNSCHEDULABLE, LeftOut, Picture, of_picture, result_of
 from scheduler.explain.views import Summary
-from scheduler.framework.scoring import PluginScores
+from scheduler.framework.runtime.scoring import PluginScores
 from scheduler.framework.status import unresolvable, unschedulable
 
 NAMES = np.array(["n0", "n1", None, "n3", "n4"], np.object_)

@@ -159,7 +159,7 @@ class TestWhyNot:
 
         beside = asyncio.create_task(counting())
         waiting = info(pod("p").cpu("1").scheduler(PROFILE), rig.state)
-        found = await Evaluator(rig.scheduler, rig.clock).explain_in_turns(waiting)
+        found = await Evaluator(rig.scheduler, rig.clock).explain_async(waiting)
         beside.cancel()
         assert found.why_not is not None
         assert turns > 5

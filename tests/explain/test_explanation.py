@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from scheduler.explain.explanation import SIMULATED, explain, story
 from scheduler.explain.views import Evaluation, NodeComparison, Rejected, WhyNot
-from tests.explain.test_placement import text
+from tests.explain.text.test_placement import text
 from tests.fakes.decisions import BIG, DECISION, PREEMPTION, REFUSAL, WEB
 
 NOW = "2026-01-02T03:14:05Z"
@@ -17,7 +17,7 @@ WHY = WhyNot(sentence="no node has 8 CPUs", tried=4)
 def test_a_placed_pod_is_explained_by_the_attempt_that_placed_it():
     shown = text(story(explain(WEB, time=NOW, decision=DECISION, asked=("c",)), asked=("c",)))
     assert shown.startswith("shop/web-1 is on a: 187 points, 57 more than b")
-    assert "c was turned down by NodeName" in shown
+    assert "c was rejected by NodeName" in shown
     assert "In the queue" in shown
     assert "DefaultBinder" in shown
 
@@ -25,10 +25,10 @@ def test_a_placed_pod_is_explained_by_the_attempt_that_placed_it():
 def test_what_was_recorded_and_what_is_so_now_are_told_apart():
     evaluation = Evaluation(time=NOW, decision=REFUSAL, why_not=WHY)
     lines = text(story(explain(BIG, time=NOW, decision=REFUSAL, evaluation=evaluation))).splitlines()
-    assert lines[0].startswith("shop/big is pending and waits for something to change")
+    assert lines[0].startswith("shop/big is pending and unschedulable")
     recorded, now = (
         lines.index("Attempt 3, 10m ago: Unschedulable"),
-        lines.index("Now, by a fresh evaluation"),
+        lines.index("Fresh evaluation"),
     )
     assert recorded < now
     assert lines[now + 1 : now + 3] == ["still no node, for the same reasons", "no node has 8 CPUs."]
@@ -37,7 +37,7 @@ def test_what_was_recorded_and_what_is_so_now_are_told_apart():
 def test_whether_preemption_would_help_comes_after_what_would_help():
     evaluation = Evaluation(time=NOW, decision=REFUSAL, why_not=WHY, preemption=PREEMPTION)
     shown = text(story(explain(BIG, time=NOW, decision=REFUSAL, evaluation=evaluation)))
-    assert shown.index("Nothing of what was tried would help") < shown.index(
+    assert shown.index("None of the changes tried would help") < shown.index(
         "Preemption would help now: it would evict"
     )
 
@@ -48,7 +48,7 @@ def test_a_change_since_the_attempt_is_said():
         return text(story(explain(BIG, time=NOW, decision=before, evaluation=evaluation)))
 
     fits = replace(DECISION, summary=replace(DECISION.summary, node=""))
-    assert "there is a node for it now: it only has to be tried again" in changed(REFUSAL, fits)
+    assert "there is a node for it now: it is waiting for a retry" in changed(REFUSAL, fits)
     assert "it would find no node any more" in changed(DECISION, REFUSAL)
     assert "the same node would be chosen again" in changed(DECISION, fits)
     elsewhere = replace(DECISION, summary=replace(DECISION.summary, node="b"))
@@ -61,17 +61,17 @@ def test_a_change_since_the_attempt_is_said():
 def test_a_simulated_evaluation_says_that_it_is_one():
     evaluation = Evaluation(time=NOW, decision=REFUSAL, why_not=WHY)
     shown = text(story(explain(BIG, time=NOW, evaluation=evaluation, source=SIMULATED)))
-    assert shown.startswith("Evaluated here, from what you may read of the cluster\nno node has 8 CPUs.")
+    assert shown.startswith("Evaluated locally, from the objects you can read\nno node has 8 CPUs.")
     assert "pending" not in shown
 
 
 def test_a_record_that_is_not_whole_says_so():
     partly = replace(DECISION, incomplete="the scores made room for newer ones")
-    assert "not all is known any more: the scores made room" in text(story(explain(WEB, time=NOW, decision=partly)))
+    assert "incomplete record: the scores made room" in text(story(explain(WEB, time=NOW, decision=partly)))
 
 
 def test_a_pod_without_any_record():
-    assert "no attempt of it is on record" in text(story(explain(replace(BIG, latest=None), time=NOW)))
+    assert "no attempt is recorded" in text(story(explain(replace(BIG, latest=None), time=NOW)))
 
 
 def test_as_json_it_carries_its_version_and_the_comparisons():

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from scheduler.api.selector_text import selector_from_text
 from scheduler.explain.pending import NOT_TRIED, pending_view
 from tests.builders import node, pod
 from tests.cycle.rig import PROFILE, Rig
@@ -26,7 +27,7 @@ async def test_pods_of_one_template_with_one_cause_are_a_group() -> None:
     assert first.cause.startswith("0/1 nodes are available: 1 Insufficient cpu.")
     assert (first.pods, first.example) == (("default/web-0", "default/web-1", "default/web-2"), "default/web-0")
     assert (first.queues, first.attempts) == ({"unschedulable": 3}, 1)
-    assert first.next_try == "1970-01-01T00:21:40.000000Z"  # five minutes after it was turned down
+    assert first.next_try == "1970-01-01T00:21:40.000000Z"  # five minutes after it was rejected
     assert second.pods == ("default/other",)
 
 
@@ -50,3 +51,10 @@ async def test_a_group_lists_no_more_pods_than_it_is_asked_for() -> None:
     rig.put(*(pod(f"p{number}") for number in range(5)))
     (group,) = pending_view(rig.scheduler, rig.clock.now, names=2).groups
     assert (group.count, len(group.pods)) == (5, 2)
+
+
+def test_a_selector_splits_a_group_and_changes_the_totals() -> None:
+    rig = Rig()
+    rig.put(*(pod(f"db-{number}").label(index=str(number)) for number in range(3)))
+    view = pending_view(rig.scheduler, rig.clock.now, selector=selector_from_text("index=2"))
+    assert (view.total, view.queues, [one.pods for one in view.groups]) == (1, {"active": 1}, [("default/db-2",)])

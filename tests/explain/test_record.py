@@ -8,7 +8,7 @@ import msgspec
 import numpy as np
 import pytest
 
-from scheduler.app.profiles import build_profiles
+from scheduler.assembly.profiles import build_profiles
 from scheduler.client.memory import MemoryCluster, MemoryWriter
 from scheduler.config.features import FeatureGates
 from scheduler.config.load import load_config
@@ -18,7 +18,7 @@ from scheduler.cycle.outcome import Failure
 from scheduler.explain.record import DecisionRecord, KnownScores, failed, gated, post_filter_record, record
 from scheduler.framework.handle import Handle
 from scheduler.framework.interface import Eviction, PostFilterResult
-from scheduler.framework.post_filter import PostFilterOutcome
+from scheduler.framework.runtime.post_filter import PostFilterOutcome
 from scheduler.framework.status import Code, PluginError, Status, unresolvable
 from scheduler.plugins.registry import IN_TREE
 from tests.builders import NodeBuilder, PodBuilder, info, node, pod, state

@@ -37,7 +37,8 @@ def test_all_of_them_go_by_one_name() -> None:
     def below(view: type[views.View]) -> set[type[views.View]]:
         return {view, *(found for each in view.__subclasses__() for found in below(each))}
 
-    own = {view for view in below(views.View) if view.__module__.startswith(views.__name__)}
+    packages = (views.__name__, "scheduler.framework.explain")
+    own = {view for view in below(views.View) if view.__module__.startswith(packages)}
     assert own == set(ALL)
     assert {view.__name__ for view in ALL} | {"API_VERSION"} == set(views.__all__)
 

@@ -6,12 +6,12 @@ import asyncio
 from typing import TYPE_CHECKING
 
 from scheduler.client.errors import TransportError
-from scheduler.client.http import JSON, Session
+from scheduler.client.transport.session import JSON, Session
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from scheduler.client.answers import Answer
+    from scheduler.client.transport.http1 import HttpResponse
 
 
 class DirectSession(Session):
@@ -23,7 +23,7 @@ class DirectSession(Session):
         self._asking = set()
 
     def begin(
-        self, method: str, path: str, *, body: bytes, heard: Callable[[Answer | None], None], within: float = 30.0
+        self, method: str, path: str, *, body: bytes, heard: Callable[[HttpResponse | None], None], within: float = 30.0
     ) -> bool:
         self.begun += 1
         task = asyncio.create_task(self._ask(method, path, body, heard, within))

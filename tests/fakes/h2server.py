@@ -8,8 +8,8 @@ import ssl
 import struct
 from typing import TYPE_CHECKING, NamedTuple, Self
 
-from scheduler.client import frames
-from scheduler.client.frames import frame
+from scheduler.client.transport import frames
+from scheduler.client.transport.frames import frame
 
 if TYPE_CHECKING:
     import trustme

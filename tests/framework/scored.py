@@ -5,7 +5,7 @@ from __future__ import annotations
 from scheduler.cache.changes import Change
 from scheduler.framework.cycle import Cycle
 from scheduler.framework.interface import ScorePlugin
-from scheduler.framework.shape_cache import ShapeCache
+from scheduler.framework.resultcache.shape_cache import ShapeCache
 from tests.builders import info, node, pod, state
 
 

@@ -7,7 +7,7 @@ from typing import Any
 
 import numpy as np
 
-from scheduler.client.extender.interface import ExtenderError, FilterAnswer
+from scheduler.client.extender.interface import ExtenderError, FilterResponse
 from scheduler.framework.interface import (
     BindPlugin,
     EnqueueExtensions,
@@ -224,4 +224,4 @@ class StubExtender:
 
 def passing(*kept, failed=(), unresolvable=(), whole=False):
     """A filter's answer; reasons are by node."""
-    return FilterAnswer(list(kept), dict(failed), dict(unresolvable), whole)
+    return FilterResponse(list(kept), dict(failed), dict(unresolvable), whole)

@@ -7,9 +7,12 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from e2e.fuzz.formulas import lacks, score
 from scheduler.kernels import formula as kernels
 from scheduler.kernels.compiled import compiled
 from scheduler.kernels.formula import formula
+
+pytestmark = pytest.mark.compiled
 
 NODES = 4
 AMOUNTS = st.one_of(st.integers(0, 200), st.integers(0, 1 << 53), st.integers(-5, 1 << 62))
@@ -26,50 +29,6 @@ def columns(draw):
 
     counts = st.lists(st.integers(0, 3), min_size=NODES, max_size=NODES)
     return columns_of(matrix(3), matrix(3), matrix(2), draw(counts), draw(counts))
-
-
-def is_exact(amount):
-    return 0 <= amount < 1 << 53
-
-
-def wrapped(number):
-    return (number + (1 << 63)) % (1 << 64) - (1 << 63)
-
-
-def lacks(table, row, indices, amounts):
-    allocatable, requested, _, allowed, pods = table
-    code = int(pods[row] >= allowed[row])
-    for bit, (index, amount) in enumerate(zip(indices, amounts, strict=True)):
-        there = int(allocatable[index, row])
-        if wrapped(there - int(requested[index, row])) < amount:
-            code |= 4 << bit | (2 if there < amount else 0)
-    return code
-
-
-def score(table, row, kind, indices, amounts, weights, nonzero):
-    """As Go reckons: integers that are cut off, and doubles."""
-    allocatable, requested, defaults, *_ = table
-    has = [int(allocatable[index, row]) for index in indices]
-    before = [int((defaults if nonzero and index < 2 else requested)[index, row]) for index in indices]
-    after = [there + amount for there, amount in zip(before, amounts, strict=True)]
-    if not all(map(is_exact, (*has, *before, *after))):
-        return None
-    if kind == "balance":
-
-        def balance(used):
-            if not all(has):
-                return 100
-            first, second = (min(float(part) / float(whole), 1.0) for part, whole in zip(used, has, strict=True))
-            return int((1 - abs((first - second) / 2)) * 100)
-
-        return 50 + (50 + balance(after) - balance(before)) // 2
-    total = weight = 0
-    for whole, used, share in zip(has, after, weights, strict=True):
-        if whole:
-            part = max(whole - used, 0) if kind == "least" else min(whole, used)
-            total += part * 100 // whole * share
-            weight += share
-    return total // (weight or 1)
 
 
 @settings(max_examples=400, deadline=None)

@@ -10,10 +10,13 @@ from scheduler.kernels import histogram
 from scheduler.kernels.compiled import compiled
 from scheduler.kernels.histogram import PlainHistogramSeries
 
-BOTH = pytest.mark.parametrize("kind", [compiled and compiled.HistogramSeries, PlainHistogramSeries])
+BOTH = pytest.mark.parametrize(
+    "kind", [pytest.param(compiled and compiled.HistogramSeries, marks=pytest.mark.compiled), PlainHistogramSeries]
+)
 BOUNDS = (0.5, 1.0, 4.0)
 
 
+@pytest.mark.compiled
 def test_the_compiled_one_is_taken_where_there_is_one():
     assert histogram.HistogramSeries is compiled.HistogramSeries
 
@@ -61,6 +64,7 @@ def test_anything_but_numbers_is_an_error(kind, arguments):
     st.lists(st.floats(0, 100, allow_nan=False), max_size=8, unique=True).map(sorted).map(tuple),
     st.lists(st.tuples(st.floats(0, 200, allow_nan=False), st.integers(0, 1000))),
 )
+@pytest.mark.compiled
 def test_both_come_to_the_same(bounds, observed):
     mine, twin = compiled.HistogramSeries(bounds), PlainHistogramSeries(bounds)
     for value, times in observed:

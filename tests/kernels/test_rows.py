@@ -28,6 +28,7 @@ def rows_of(*numbers):
     return np.array(numbers, np.intp)
 
 
+@pytest.mark.compiled
 def test_there_is_a_compiled_module():
     """Where this fails, the package was built without a C compiler: `make dev` tells why."""
     assert compiled is not None
@@ -153,6 +154,7 @@ VECTORS = arrays.arrays(st.sampled_from([np.int64, np.uint8]), st.integers(1, 40
 
 @settings(max_examples=300, deadline=None)
 @given(data=st.data(), vector=VECTORS)
+@pytest.mark.compiled
 def test_both_come_to_the_same(data, vector):
     size = len(vector)
     chosen = data.draw(st.lists(st.integers(0, size - 1), min_size=1, unique=True))
@@ -200,6 +202,7 @@ def test_both_come_to_the_same(data, vector):
         lambda: compiled.distinct(["a"], [1], 0, 1),
     ],
 )
+@pytest.mark.compiled
 def test_what_it_is_not_made_for_is_an_error_and_never_more_than_that(call):
     with pytest.raises((TypeError, IndexError)):
         call()

@@ -61,3 +61,10 @@ def test_schedulers_are_told_apart(metrics: ObservingMetrics, registry: Collecto
     for name in ("a", "b"):
         metrics.observed(name, "Agreed", seconds=0.001, waited=0.1, behind=())
     assert len(lines(registry, "berth_observed_decisions_total")) == 2
+
+
+def test_outcomes_are_exported_before_the_first_one(metrics: ObservingMetrics, registry: CollectorRegistry) -> None:
+    metrics.start_at_zero(NAME, ["Different"])
+    assert lines(registry, "berth_observed_decisions_total") == [
+        f'berth_observed_decisions_total{{outcome="Different",scheduler="{NAME}"}} 0'
+    ]

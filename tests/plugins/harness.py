@@ -46,7 +46,7 @@ def handle(cluster: ClusterState, *, gates: Mapping[str, bool] = MappingProxyTyp
 
 def in_tree(name: str, cluster: ClusterState) -> Plugin:
     """The plugin of that name with its default arguments, on a cluster."""
-    args_type = IN_TREE_ARGS.get(name)
+    args_type = IN_TREE_ARGS.get(name) or IN_TREE[name].args_type()
     args: Any = args_type().defaulted(FeatureGates()) if args_type is not None else None
     return IN_TREE[name](args, handle(cluster))
 

@@ -9,9 +9,9 @@ from hypothesis import strategies as st
 
 from scheduler.api.objects import DeviceClass, DeviceClassSpec, ObjectMeta
 from scheduler.framework.cycle import Cycle
-from scheduler.framework.filtering import code_of_row
 from scheduler.framework.interface import FilterPlugin, PreFilterPlugin, PreScorePlugin, ScorePlugin
-from scheduler.framework.shape_cache import ShapeCache, ShapeCaches
+from scheduler.framework.resultcache.shape_cache import ShapeCache, ShapeCaches
+from scheduler.framework.runtime.filtering import code_of_row
 from tests.builders import expression, info, node, pod, state, term
 from tests.plugins.harness import in_tree
 

@@ -9,6 +9,7 @@ import numpy as np
 import pytest
 
 from scheduler.api.objects import ObjectMeta, Service, ServiceSpec
+from scheduler.config.plugins import IN_TREE_PLUGINS
 from scheduler.framework.cycle import Cycle
 from scheduler.framework.events import ActionType, EventResource
 from scheduler.framework.interface import EnqueueExtensions, FilterPlugin, PreFilterPlugin, PreScorePlugin, ScorePlugin
@@ -40,7 +41,7 @@ PODS = {
     "volume": BASE.volume("v", persistentVolumeClaim={"claimName": "c"}),
     "host": BASE.set("spec.hostNetwork", True).set("spec.hostUsers", False),
 }
-NAMES = sorted(IN_TREE)
+NAMES = sorted(name for name in IN_TREE if name in IN_TREE_PLUGINS or not in_tree(name, state()).sees_labels)
 
 
 def cluster_of():
@@ -70,17 +71,17 @@ def lasting(plugin, cluster, waiting):
         answer = plugin.pre_filter(cycle)
         if isinstance(answer, Status) and answer is not SKIP:
             return said  # it goes no further
-        settled = plugin.pre_filter_settled(cycle)
+        settled = plugin.pre_filter_is_constant(cycle)
         said += [("pre-filter settled", settled), ("answer", answer if settled else None)]
         if settled:
             said.append(("left", sorted(cycle.data)))
     if isinstance(plugin, FilterPlugin) and not plugin.per_cycle:
         codes = plugin.filter(cycle, cycle.nodes)
         said += [("codes", None if codes is None else codes.tolist()), ("filter key", plugin.filter_key(cycle))]
-        said.append(("filter epoch", plugin.epoch(cycle) if plugin.epoch_settled(cycle) else None))
+        said.append(("filter epoch", plugin.epoch(cycle) if plugin.epoch_is_constant(cycle) else None))
     if isinstance(plugin, PreScorePlugin):
         answer = plugin.pre_score(cycle, cycle.nodes)
-        settled = plugin.pre_score_settled(cycle)
+        settled = plugin.pre_score_is_constant(cycle)
         said += [("pre-score settled", settled), ("answer", answer if settled else None)]
         if answer is not None:
             return said

@@ -7,11 +7,12 @@ from typing import TYPE_CHECKING
 import numpy as np
 import pytest
 
-from scheduler.app.profiles import build_profiles
+from scheduler.assembly.profiles import build_profiles
 from scheduler.config.features import FeatureGates
 from scheduler.config.load import default_config
+from scheduler.config.plugins import default_plugins, enabled_names
 from scheduler.framework.interface import POINTS, EnqueueExtensions, Plugin
-from scheduler.plugins.registry import IN_TREE
+from scheduler.plugins.registry import _REGISTRATIONS, IN_TREE
 from tests.builders import node, pod, state
 from tests.plugins.harness import cycle_of, handle, in_tree
 
@@ -50,7 +51,11 @@ def points(plugin: Plugin) -> Iterator[str]:
 
 
 def test_all_default_plugins_are_there():
-    assert set(IN_TREE) == set(EXPECTED)
+    assert enabled_names(default_plugins(FeatureGates())) == set(EXPECTED) <= set(IN_TREE)
+
+
+def test_every_registration_builds_a_plugin_with_its_own_name():
+    assert [in_tree(entry.name, state()).name for entry in _REGISTRATIONS] == list(IN_TREE)
 
 
 @pytest.mark.parametrize("name", EXPECTED)

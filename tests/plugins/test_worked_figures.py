@@ -5,11 +5,13 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from scheduler.framework import scoring
-from scheduler.framework.filtering import feasible_mask, filter_nodes
+from scheduler.config.features import FeatureGates
+from scheduler.config.plugins import default_plugins, enabled_names
 from scheduler.framework.interface import FilterPlugin, PreFilterPlugin, PreScorePlugin, ScorePlugin
-from scheduler.framework.pre_filter import run_pre_filters
-from scheduler.framework.profile import Profile
+from scheduler.framework.runtime import scoring
+from scheduler.framework.runtime.filtering import feasible_mask, filter_nodes
+from scheduler.framework.runtime.pre_filter import run_pre_filters
+from scheduler.framework.runtime.profile import Profile
 from scheduler.plugins.noderesources.balanced_allocation import balance
 from scheduler.plugins.registry import IN_TREE
 from tests.builders import expression, node, pod, state, term
@@ -30,7 +32,8 @@ MIB = 1 << 20
 
 
 def profile_for(cluster) -> Profile:
-    plugins = {name: in_tree(name, cluster) for name in IN_TREE}
+    defaults = enabled_names(default_plugins(FeatureGates()))
+    plugins = {name: in_tree(name, cluster) for name in IN_TREE if name in defaults}
 
     def at(kind) -> list[str]:
         return [name for name, plugin in plugins.items() if isinstance(plugin, kind)]

@@ -8,7 +8,7 @@ import pytest
 
 from scheduler.framework.events import QueueingHint
 from scheduler.framework.status import unresolvable
-from scheduler.queue.history import LIMIT, HistoryEntry, KeptEvents, QueueHistory, described
+from scheduler.queue.history import LIMIT, HistoryEntry, QueueHistory, SkippedEvents, described
 from tests.builders import info, node, pod
 from tests.queue.waitingroom import NODE, NODE_ADD, NODE_LABEL, POD_LABEL, Room
 
@@ -158,7 +158,7 @@ class TestBounds:
         assert history.entries[-1].time == 2 * LIMIT - 1
 
     def test_a_group_keeps_the_newest_runs(self) -> None:
-        kept = KeptEvents()
+        kept = SkippedEvents()
         for number in range(3 * LIMIT):
             kept.note("Kept", float(number), event=f"event {number}", plugin="A")
         found = kept.since(0, 0.0)

@@ -12,7 +12,7 @@ from scheduler.server.explain import Choice, ExplainApi
 from scheduler.server.identity import User
 from scheduler.server.options import ServerOptions
 from scheduler.server.secure import Access
-from tests.fakes.decisions import FakeDecisions
+from tests.fakes.groups import FakeGroups
 from tests.server.conftest import Reviewers
 from tests.server.schemas import problems
 
@@ -25,6 +25,8 @@ SHOWN = {
     "/explain/v1/pods/{namespace}/{name}": ("/explain/v1/pods/shop/web-1", "history"),
     "/explain/v1/pods/{namespace}/{name}/evaluation": ("/explain/v1/pods/shop/big/evaluation", "whyNot"),
     "/explain/v1/pending": ("/explain/v1/pending", "groups"),
+    "/explain/v1/podgroups/{namespace}/{name}": ("/explain/v1/podgroups/ml/train", "blockers"),
+    "/explain/v1/queues": ("/explain/v1/queues", "queues"),
     "/explain/v1/nodes": ("/explain/v1/nodes", "allocatable"),
     "/explain/v1/nodes/{node}": ("/explain/v1/nodes/a", "pods"),
     "/explain/v1/search": ("/explain/v1/search?text=web", "pods"),
@@ -33,7 +35,7 @@ SHOWN = {
 
 @pytest.fixture
 def provider():
-    return FakeDecisions()
+    return FakeGroups()
 
 
 @pytest.fixture
@@ -70,11 +72,11 @@ async def test_each_path_that_is_described_answers_as_described(explain):
         ("/explain/v1/pods/shop%2F..%2Fweb-1/evaluation", 404, "noSuchPath", "openapi.json"),
         ("/explain/v1/pods/shop/gone", 404, "unknownPod", "kubectl get pod -n shop gone"),
         ("/explain/v1/pods/shop/gone/evaluation", 404, "unknownPod", "kubectl get pod"),
-        ("/explain/v1/pods/Shop/x%20y", 400, "badName", "can't be the name of an object"),
+        ("/explain/v1/pods/Shop/x%20y", 400, "badName", "is not a valid object name"),
         ("/explain/v1/nodes/gone", 404, "unknownNode", "/explain/v1/nodes lists all"),
-        ("/explain/v1/decisions/99", 404, "unknownDecision", "lists those that are"),
+        ("/explain/v1/decisions/99", 404, "unknownDecision", "lists the stored ones"),
         ("/explain/v1/decisions/x", 400, "badParameter", "'x' is not a number"),
-        ("/explain/v1/decisions/7/comparison?other=zzz", 404, "nothingToCompare", "knows no other one called 'zzz'"),
+        ("/explain/v1/decisions/7/comparison?other=zzz", 404, "nothingToCompare", "has no other node named 'zzz'"),
         ("/explain/v1/decisions?limit=0", 400, "badParameter", "between 1 and 1000"),
         ("/explain/v1/decisions?limit=-1", 400, "badParameter", "not a number"),
         ("/explain/v1/decisions?pod=web", 400, "badParameter", "namespace/name"),
@@ -85,7 +87,7 @@ async def test_each_path_that_is_described_answers_as_described(explain):
         ("/explain/v1/search?text=", 400, "badParameter", "a part of a name is needed"),
         (f"/explain/v1/search?text={'x' * 318}", 400, "badParameter", "a part of a name is needed"),
         ("/explain/v1/search?text=web&limit=101", 400, "badParameter", "between 1 and 100"),
-        ("/explain/v1/search?name=web", 400, "badParameter", "those of this path are text, limit"),
+        ("/explain/v1/search?name=web", 400, "badParameter", "this path takes text, limit"),
     ],
 )
 async def test_a_refusal_says_what_to_do(explain, path, status, code, advice):
@@ -172,7 +174,7 @@ class TestEvaluations:
         client = await explain(ServerOptions(), Access(tokens=reviewers), evaluations=1)
         tasks = {asyncio.create_task(client.get(self.PATH, token=name)) for name in ("root", "ann")}
         (refused,), _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
-        assert "1 evaluations are running, which is the most" in refused.result()[1]
+        assert "1 evaluations are running, which is the limit" in refused.result()[1]
         provider.evaluating.set()
         await asyncio.wait(tasks)
 
@@ -183,3 +185,22 @@ class TestEvaluations:
         assert (status, json.loads(body)["code"]) == (504, "tooSlow")
         provider.evaluating.set()
         assert (await client.get(self.PATH))[0] == 200
+
+
+async def test_a_group_hides_other_namespaces_from_a_limited_user(explain):
+    path = "/explain/v1/podgroups/ml/train"
+    reviewers = Reviewers(
+        users={"jane": User("jane"), "root": User("root", ("system:masters",))},
+        allowed=[("jane", "get", path), ("jane", "get", "/explain/v1/pods/ml/*")],
+    )
+    client = await explain(ServerOptions(), Access(tokens=reviewers, authorizer=reviewers))
+    full, limited = [(await client.get(path, token=user))[1] for user in ("root", "jane")]
+    assert limited == full.replace("shop/web-1", "(hidden)") != full
+    assert (await client.get("/explain/v1/queues", token="jane"))[0] == 403
+
+
+@pytest.mark.parametrize(("enabled", "code"), [(True, "unknownPodGroup"), (False, "noVolcano")])
+async def test_a_group_that_cannot_be_explained(explain, provider, enabled, code):
+    provider.has_groups = enabled
+    status, body, _ = await (await explain()).get("/explain/v1/podgroups/ml/none")
+    assert (status, json.loads(body)["code"]) == (404, code)

@@ -249,7 +249,7 @@ class TestLife:
         _, client = await serve(access=access)
         assert (await client.get("/healthz"))[0] == 200
         strict = ServerOptions(authentication_tolerate_lookup_failure=False)
-        with pytest.raises(ServerError, match="connection refused; --authentication-tolerate-lookup-failure"):
+        with pytest.raises(ServerError, match=r"connection refused; .*--authentication-tolerate-lookup-failure"):
             await serve(strict, access=access)
         skipping = ServerOptions(authentication_tolerate_lookup_failure=False, authentication_skip_lookup=True)
         await serve(skipping, access=access)

@@ -29,7 +29,7 @@ def test_lowest_version(flag, version):
 
 
 def test_unknown_version_names_flag_and_known_ones():
-    with pytest.raises(TLSError, match=r"--tls-min-version: unknown 'TLS1.2', known are VersionTLS10, .*13"):
+    with pytest.raises(TLSError, match=r"--tls-min-version: unknown 'TLS1.2', expected one of VersionTLS10, .*13"):
         serving(tls_min_version="TLS1.2")
 
 

@@ -17,6 +17,9 @@ config:
   podMaxBackoffSeconds: 20
 annotateDecisions:
   enabled: true
+volcano:
+  enabled: true
+  schedulerName: berth-batch
 featureGates:
   NodeDeclaredFeatures: true
 extraArgs:

@@ -108,6 +108,20 @@ leaderElection:
 {{- merge $config (dict "profiles" $profiles) | toJson }}
 {{- end }}
 
+{{/* The volcano values as JSON. The defaults are repeated because --reuse-values from an older chart omits them. */}}
+{{- define "berth.volcano" -}}
+{{- $values := dict "enabled" false "schedulerName" "volcano" "operator" "auto" "installCRDs" true }}
+{{- range $key, $value := .Values.volcano }}
+{{- $_ := set $values $key $value }}
+{{- end }}
+{{- toJson $values }}
+{{- end }}
+
+{{/* PromQL for "this counter rose within 15 minutes". increase() alone misses a series that is above 0 when first scraped. */}}
+{{- define "berth.increased" -}}
+increase({{ . }}[15m]) > 0 or ({{ . }} > 0 unless last_over_time({{ . }}[1h] offset 15m))
+{{- end }}
+
 {{/* Refuses values that would render, but not work. */}}
 {{- define "berth.validate" -}}
 {{- if and (gt (int .Values.replicaCount) 1) (not .Values.leaderElection.enabled) }}
@@ -126,11 +140,18 @@ leaderElection:
 {{- fail "podDisruptionBudget.minAvailable and podDisruptionBudget.maxUnavailable are both set: give one of them (null unsets a default)." }}
 {{- end }}
 {{- range $flag, $_ := .Values.extraArgs }}
+{{- if hasPrefix "volcano-" $flag }}
+{{- fail (printf "extraArgs.%s is set: use the volcano values instead, the roles depend on them." $flag) }}
+{{- end }}
 {{- if or (has $flag (list "config" "secure-port" "logging-format" "v" "feature-gates" "scheduler-profiles" "annotate-decisions")) (hasPrefix "leader-elect" $flag) }}
 {{- fail (printf "extraArgs.%s is set: the chart gives this flag itself, from profiles and config, securePort, logging, featureGates, schedulerProfiles, annotateDecisions or leaderElection." $flag) }}
 {{- end }}
 {{- end }}
 {{- $names := splitList ", " (include "berth.schedulerNames" .) }}
+{{- $volcano := include "berth.volcano" . | fromJson }}
+{{- if and $volcano.enabled (has $volcano.schedulerName $names) }}
+{{- fail (printf "volcano.schedulerName (%s) is already the name of a profile: choose another." $volcano.schedulerName) }}
+{{- end }}
 {{- if ne (len $names) (len (uniq $names)) }}
 {{- fail (printf "two profiles have the same schedulerName (%s): each needs its own." (join ", " $names)) }}
 {{- end }}

@@ -8,3 +8,7 @@ metadata:
 data:
   config.yaml: |
     {{- include "berth.config" . | nindent 4 }}
+  {{- $volcano := include "berth.volcano" . | fromJson }}
+  {{- if $volcano.enabled }}
+  volcano-scheduler.conf: {{ $volcano.conf | default (.Files.Get "volcano/scheduler.conf") | quote }}
+  {{- end }}

@@ -98,6 +98,12 @@ spec:
             {{- if .Values.annotateDecisions.enabled }}
             - --annotate-decisions
             {{- end }}
+            {{- $volcano := include "berth.volcano" . | fromJson }}
+            {{- if $volcano.enabled }}
+            - --volcano-conf=/etc/berth/volcano-scheduler.conf
+            - {{ printf "--volcano-scheduler-name=%s" $volcano.schedulerName | quote }}
+            - --volcano-operator={{ $volcano.operator }}
+            {{- end }}
             {{- with .Values.featureGates }}
             {{- $gates := list }}
             {{- range $name, $on := . }}

@@ -51,7 +51,8 @@ spec:
             summary: Berth fails to schedule Pods for reasons of its own.
             description: Attempts of profile {{ "{{ $labels.profile }}" }} have been ending in errors for 15 minutes. The schedulers' logs and the Pods' events name them.
         - alert: BerthQueueIsNotWorkedOff
-          expr: min_over_time(sum(scheduler_pending_pods{ {{- $job }}, queue="active"})[15m:1m]) > 0
+          # A standby keeps every pending Pod in its active queue.
+          expr: min_over_time(sum(scheduler_pending_pods{ {{- $job }}, queue="active"} unless on (instance) leader_election_master_status{ {{- $job -}} } == 0)[15m:1m]) > 0
           for: 15m
           labels:
             severity: warning
@@ -59,7 +60,7 @@ spec:
             summary: Pods wait for their turn in Berth's active queue.
             description: The active queue of release {{ .Release.Name }} has not been empty for half an hour. The scheduler is slower than Pods arrive, or the API server is slow to take its bindings.
         - alert: BerthConfigurationRefused
-          expr: increase(berth_config_reloads_total{ {{- $job }}, result="rejected"}[15m]) > 0
+          expr: {{ include "berth.increased" (printf `berth_config_reloads_total{%s, result="rejected"}` $job) }}
           labels:
             severity: warning
           annotations:
@@ -73,6 +74,49 @@ spec:
           annotations:
             summary: Attempts to schedule a Pod take longer than a second.
             description: 1 % of the attempts of profile {{ "{{ $labels.profile }}" }} ({{ "{{ $labels.result }}" }}) take longer than {{ "{{ $value | humanizeDuration }}" }}.
+        - alert: BerthCacheIsStale
+          expr: max without (resource) (berth_cache_staleness_seconds{ {{- $job -}} }) > 60
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            summary: Berth's view of the cluster is out of date.
+            description: A watch of {{ "{{ $labels.instance }}" }} has not worked for {{ "{{ $value | humanizeDuration }}" }}, so this replica cannot schedule. Check the API server and any proxy in front of it.
+        - alert: BerthCacheWasRepaired
+          expr: {{ include "berth.increased" (printf "berth_cache_repairs_total{%s}" $job) }}
+          labels:
+            severity: warning
+          annotations:
+            summary: Berth missed watch events.
+            description: Reconciliation found and repaired {{ "{{ $labels.resource }}" }} that differed from the API server. Decisions before the repair used outdated data.
+        - alert: BerthObjectErrors
+          expr: {{ include "berth.increased" (printf "berth_object_errors_total{%s}" $job) }}
+          labels:
+            severity: warning
+          annotations:
+            summary: Berth could not process an API object.
+            description: An object of kind {{ "{{ $labels.kind }}" }} was isolated. The scheduler's log names it.
+        - alert: BerthPluginErrors
+          expr: {{ include "berth.increased" (printf "berth_plugin_errors_total{%s}" $job) }}
+          labels:
+            severity: warning
+          annotations:
+            summary: A Berth plugin raised an exception.
+            description: Plugin {{ "{{ $labels.plugin }}" }} failed in {{ "{{ $labels.extension_point }}" }}. The scheduler's log has the error.
+        - alert: BerthFastPathErrors
+          expr: {{ include "berth.increased" (printf "berth_fast_path_errors_total{%s}" $job) }}
+          labels:
+            severity: info
+          annotations:
+            summary: Berth's fast path raised an exception.
+            description: The attempt used the full path instead. Please report the error in the scheduler's log as a bug.
+        - alert: BerthPreemptionBacksOff
+          expr: {{ include "berth.increased" (printf "berth_preemption_backoffs_total{%s}" $job) }}
+          labels:
+            severity: warning
+          annotations:
+            summary: Preemption evicts Pods without placing the preemptor.
+            description: Another scheduler may be refilling the freed capacity. The pending Pod's events have the details.
     {{- with .Values.prometheusRule.additionalGroups }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

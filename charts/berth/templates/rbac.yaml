@@ -59,6 +59,43 @@ rules:
     resources: [pods]
     verbs: [delete]
   {{- end }}
+  {{- $volcano := include "berth.volcano" . | fromJson }}
+  {{- if $volcano.enabled }}
+  # The Volcano profile. PodGroups have no status subresource.
+  - apiGroups: [scheduling.volcano.sh]
+    resources: [podgroups]
+    verbs: [get, list, watch, patch]
+  - apiGroups: [scheduling.volcano.sh]
+    resources: [queues]
+    verbs: [get, list, watch, create]
+  - apiGroups: [scheduling.volcano.sh]
+    resources: [queues/status]
+    verbs: [patch]
+  - apiGroups: [batch.volcano.sh]
+    resources: [jobs]
+    verbs: [get, list, watch]
+  - apiGroups: [""]
+    resources: [resourcequotas]
+    verbs: [get, list, watch]
+  {{- if ne (toString $volcano.operator) "false" }}
+  # The operator puts bare Pods in groups, using the annotations of their owners.
+  - apiGroups: [scheduling.volcano.sh]
+    resources: [podgroups]
+    verbs: [create, delete]
+  - apiGroups: [scheduling.volcano.sh]
+    resources: [queues]
+    verbs: [patch]
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [patch]
+  - apiGroups: [apps]
+    resources: [daemonsets]
+    verbs: [get]
+  - apiGroups: [batch]
+    resources: [jobs]
+    verbs: [get]
+  {{- end }}
+  {{- end }}
   # Who may read metrics and debugging endpoints. These creations store nothing.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]

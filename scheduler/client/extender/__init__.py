@@ -1,1 +1,1 @@
-"""HTTP extenders: other processes that are asked about pods and nodes (k8s.io/kube-scheduler/extender/v1)."""
+"""The client for HTTP scheduler extenders (k8s.io/kube-scheduler/extender/v1)."""

@@ -1,10 +1,10 @@
-"""An extender that is asked over HTTP (HTTPExtender in pkg/scheduler/extender.go)."""
+"""The HTTP implementation of `Extender` (HTTPExtender in pkg/scheduler/extender.go)."""
 
 from __future__ import annotations
 
 import asyncio
 from concurrent.futures import Future
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import msgspec
 
@@ -13,15 +13,16 @@ from scheduler.client.extender.caller import Caller
 from scheduler.client.extender.interface import Extender, ExtenderError
 from scheduler.client.extender.tls import tls_context
 from scheduler.client.kinds import NODES, PODS
+from scheduler.concurrency.suspension import wait_for
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping, Sequence
+    from collections.abc import Callable, Iterable, Mapping, Sequence
 
     from scheduler.api.objects import Node, Pod
-    from scheduler.client.extender.caller import Answer
+    from scheduler.client.extender.caller import ExtenderResponse
     from scheduler.client.extender.interface import (
         CandidateVictims,
-        FilterAnswer,
+        FilterResponse,
         HostScore,
         PodIdentity,
         VictimUIDs,
@@ -56,10 +57,10 @@ class _Pod(msgspec.Struct):
 
 
 class HttpExtender(Extender):
-    """One extender of the configuration.
+    """The client for one configured extender.
 
-    Pods, and nodes where the extender keeps none itself, are sent as the API server has them; `read_from` must have
-    been called before the first question. Raises ExtenderTLSError for certificates that can't be used.
+    Pods are sent as full API objects, and so are nodes unless the extender is `nodeCacheCapable`. Call `read_from`
+    before the first request. Raises ExtenderTLSError for unusable certificates.
     """
 
     def __init__(self, config: ExtenderConfig) -> None:
@@ -79,7 +80,7 @@ class HttpExtender(Extender):
         self._nodes: Informer[Node] | None = None
 
     def read_from(self, source: Source) -> None:
-        """Have whole pods and nodes kept, as far as this extender is sent any. Must come before the first object."""
+        """Make the informers store the full pods and nodes that this extender needs. Call it before they sync."""
         victims = self.preempts and not self._by_name
         self._pods = source.informer(PODS)
         self._pods.keep_whole(lambda pod: victims or not pod.spec.node_name, leave_out=("managedFields",))
@@ -87,90 +88,100 @@ class HttpExtender(Extender):
             self._nodes = source.informer(NODES)
             self._nodes.keep_whole(lambda _: True)
 
+    def fence(self, leads: Callable[[], bool]) -> None:
+        """Send requests only while `leads` returns True; see `Extender`."""
+        self._caller.leads = leads
+
     def interested(self, pod: PodIdentity) -> bool:
-        """Whether a container requests or limits a resource that the extender manages; always where it manages none."""
+        """Return whether a container requests or limits a managed resource; True if the extender manages none."""
         if not self._managed:
             return True
-        spec = msgspec.json.decode(self._whole_pod(pod), type=_Pod).spec
+        spec = msgspec.json.decode(self._pod_json(pod), type=_Pod).spec
         for container in (*(spec.containers or ()), *(spec.init_containers or ())):
             resources = container.resources or _Resources()
             if self._managed & {*(resources.requests or ()), *(resources.limits or ())}:
                 return True
         return False
 
-    def filter(self, pod: PodIdentity, nodes: Sequence[str]) -> FilterAnswer:
-        """Which of the nodes the pod may go to; see `Extender`.
+    def filter(self, pod: PodIdentity, nodes: Sequence[str]) -> FilterResponse:
+        """Return the feasible and the rejected nodes; see `Extender`.
 
-        A node that was not asked about fails the call: kube-scheduler goes on with such a node where nodes are sent
-        whole, although it may not exist.
+        The call fails if the response accepts a node that was not in the request. When full nodes are sent,
+        kube-scheduler uses such a node instead, although it may not exist.
         """
-        body = self._send(self._config.filter_verb, self._about(pod, nodes), lambda body: body).result()
-        answer = wire.filter_answer(body, names=self._by_name)
+        body = wait_for(self._send(self._config.filter_verb, self._encode_args(pod, nodes), lambda body: body))
+        response = wire.parse_filter_response(body, names=self._by_name)
         known = frozenset(nodes)
-        for name in answer.kept:
+        for name in response.kept:
             if name not in known:
                 raise ExtenderError(
                     f'extender "{self.name}" claims a filtered node "{name}" which is not found in the input node list'
                 )
-        return answer
+        return response
 
     def prioritize(self, pod: PodIdentity, nodes: Sequence[str]) -> Future[Sequence[HostScore]]:
-        """Ask for scores; see `Extender`."""
+        """Request node scores; see `Extender`."""
         try:
-            body = self._about(pod, nodes)
-        except ExtenderError as problem:
+            body = self._encode_args(pod, nodes)
+        except ExtenderError as exc:
             failed: Future[Sequence[HostScore]] = Future()
-            failed.set_exception(problem)
+            failed.set_exception(exc)
             return failed
-        return self._send(self._config.prioritize_verb, body, wire.priority_answer)
+        return self._send(self._config.prioritize_verb, body, wire.parse_priority_response)
 
     async def bind(self, pod: PodIdentity, node: str) -> None:
-        """Let the extender bind; see `Extender`."""
-        await asyncio.wrap_future(self._send(self._config.bind_verb, wire.binding(pod, node), wire.bind_answer))
+        """Bind the pod through the extender; see `Extender`."""
+        await asyncio.wrap_future(self._send(self._config.bind_verb, wire.binding(pod, node), wire.parse_bind_response))
 
     def preempt(self, pod: PodIdentity, candidates: Mapping[str, CandidateVictims]) -> Mapping[str, VictimUIDs]:
-        """Which victims the extender agrees to; see `Extender`."""
+        """Return the victims that the extender accepts; see `Extender`."""
         whole = None
         if not self._by_name:
-            whole = {node: [self._whole_pod(one) for one in victims.pods] for node, victims in candidates.items()}
-        body = wire.about_victims(self._whole_pod(pod), candidates, whole)
-        return self._send(self._config.preempt_verb, body, wire.preemption_answer).result()
+            whole = {
+                node: _existing(self._pods, ((one.namespace, one.name) for one in victims.pods))
+                for node, victims in candidates.items()
+            }
+        body = wire.about_victims(self._pod_json(pod), candidates, whole)
+        return wait_for(self._send(self._config.preempt_verb, body, wire.parse_preemption_response))
 
     def close(self) -> None:
         """Close the connections."""
         self._caller.close()
 
-    def _about(self, pod: PodIdentity, names: Sequence[str]) -> bytes:
-        whole = self._whole_pod(pod)
+    def _encode_args(self, pod: PodIdentity, names: Sequence[str]) -> bytes:
+        whole = self._pod_json(pod)
         if self._by_name:
             return wire.about_nodes(whole, names=names, nodes=None)
-        return wire.about_nodes(whole, names=None, nodes=map(self._whole_node, names))
+        return wire.about_nodes(whole, names=None, nodes=_existing(self._nodes, (("", name) for name in names)))
 
-    def _whole_pod(self, pod: PodIdentity) -> bytes:
+    def _pod_json(self, pod: PodIdentity) -> bytes:
         found = self._pods.whole(pod.namespace, pod.name) if self._pods is not None else None
-        return self._there(found, f'pod "{pod.namespace}/{pod.name}"')
-
-    def _whole_node(self, name: str) -> bytes:
-        found = self._nodes.whole("", name) if self._nodes is not None else None
-        return self._there(found, f'node "{name}"')
-
-    def _there(self, found: bytes | None, what: str) -> bytes:
         if found is None:
-            raise ExtenderError(f'{what} is gone: it can\'t be sent to extender "{self.name}"')
+            raise ExtenderError(
+                f'pod "{pod.namespace}/{pod.name}" is gone: it can\'t be sent to extender "{self.name}"'
+            )
         return found
 
     def _send(self, verb: str, body: bytes, read: Callable[[bytes], T]) -> Future[T]:
         url = f"{self.name.rstrip('/')}/{verb}"
         result: Future[T] = Future()
+        result.set_running_or_notify_cancel()  # The request cannot be recalled, so the future must not be cancelled.
 
-        def answered(call: Future[Answer]) -> None:
+        def on_response(call: Future[ExtenderResponse]) -> None:
             try:
-                answer = call.result()
-                if answer.status != _OK:
-                    raise ExtenderError(f"failed {verb} with extender at URL {url}, code {answer.status}")
-                result.set_result(read(answer.body))
-            except BaseException as problem:
-                result.set_exception(problem)
+                response = call.result()
+                if response.status != _OK:
+                    raise ExtenderError(f"failed {verb} with extender at URL {url}, code {response.status}")
+                result.set_result(read(response.body))
+            except BaseException as exc:
+                result.set_exception(exc)
 
-        self._caller.post(url, body).add_done_callback(answered)
+        self._caller.post(url, body).add_done_callback(on_response)
         return result
+
+
+def _existing(informer: Informer[Any] | None, keys: Iterable[tuple[str, str]]) -> list[bytes]:
+    """Return the JSON of these objects, leaving out those that were deleted while the attempt was suspended."""
+    if informer is None:
+        return []
+    return [found for key in keys if (found := informer.whole(*key)) is not None]

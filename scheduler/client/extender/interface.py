@@ -1,4 +1,4 @@
-"""An extender as the scheduler sees it: what it takes part in, what it is asked, and what it answers.
+"""The extender interface, with its argument and result types.
 
 Source: k8s.io/kube-scheduler/framework/extender.go.
 """
@@ -10,38 +10,38 @@ from typing import TYPE_CHECKING, Protocol
 import msgspec
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
+    from collections.abc import Callable, Mapping, Sequence
     from concurrent.futures import Future
 
     from scheduler.client.interface import Source
 
-__all__ = ["CandidateVictims", "Extender", "ExtenderError", "FilterAnswer", "HostScore", "PodIdentity", "VictimUIDs"]
+__all__ = ["CandidateVictims", "Extender", "ExtenderError", "FilterResponse", "HostScore", "PodIdentity", "VictimUIDs"]
 
 
 class ExtenderError(Exception):
-    """A call of an extender failed; the text is what kube-scheduler would say of it."""
+    """An extender call failed. The message matches kube-scheduler's."""
 
 
 class PodIdentity(Protocol):
-    """What names a pod."""
+    """The fields that identify a pod."""
 
     @property
     def namespace(self) -> str:
-        """Its namespace."""
+        """The pod's namespace."""
 
     @property
     def name(self) -> str:
-        """Its name."""
+        """The pod's name."""
 
     @property
     def uid(self) -> str:
-        """Its uid."""
+        """The pod's UID."""
 
 
-class FilterAnswer(msgspec.Struct, frozen=True):
-    """The names of the nodes that an extender lets pass, and why it turned others down, by name.
+class FilterResponse(msgspec.Struct, frozen=True):
+    """The names of the nodes that an extender accepts, and its rejection reasons by node name.
 
-    `whole`: it sent the nodes back, instead of their names.
+    `whole` is True if the extender returned node objects instead of names.
     """
 
     kept: Sequence[str]
@@ -51,28 +51,28 @@ class FilterAnswer(msgspec.Struct, frozen=True):
 
 
 class HostScore(msgspec.Struct, frozen=True):
-    """The score of one node, 0 to 10 where the extender keeps to the rules."""
+    """The score of one node. A conforming extender returns 0 to 10."""
 
     host: str
     score: int
 
 
 class CandidateVictims(msgspec.Struct, frozen=True):
-    """The pods that would have to go from a node, and how many disruption budgets that would violate."""
+    """The pods to evict from a node, and the resulting number of PodDisruptionBudget violations."""
 
     pods: Sequence[PodIdentity]
     pdb_violations: int
 
 
 class VictimUIDs(msgspec.Struct, frozen=True):
-    """An extender's choice of victims on a node; a null in its answer is a choice of nobody."""
+    """The victims that an extender selected on a node. A null in its response means no victims."""
 
     uids: Sequence[str]
     pdb_violations: int
 
 
 class Extender(Protocol):
-    """One extender. `name` identifies it in messages; an `ignorable` one does not fail an attempt by failing."""
+    """A scheduler extender. `name` appears in messages. If it is `ignorable`, its errors do not fail an attempt."""
 
     name: str
     weight: int
@@ -83,22 +83,25 @@ class Extender(Protocol):
     preempts: bool
 
     def read_from(self, source: Source) -> None:
-        """Take from there what is sent of pods and nodes. Comes before the first object does."""
+        """Use `source` for the pods and nodes in requests. Call it before the informers sync."""
+
+    def fence(self, leads: Callable[[], bool]) -> None:
+        """Check `leads` just before each request is written, and fail the call if it returns False."""
 
     def interested(self, pod: PodIdentity) -> bool:
-        """Whether the extender is to be asked about this pod."""
+        """Return whether the extender must be called for this pod."""
 
-    def filter(self, pod: PodIdentity, nodes: Sequence[str]) -> FilterAnswer:
-        """Which of the nodes the pod may go to; waits for the answer. Raises ExtenderError."""
+    def filter(self, pod: PodIdentity, nodes: Sequence[str]) -> FilterResponse:
+        """Filter the nodes for the pod, waiting for the response. Raises ExtenderError."""
 
     def prioritize(self, pod: PodIdentity, nodes: Sequence[str]) -> Future[Sequence[HostScore]]:
-        """Ask for the nodes' scores, without waiting; the future raises ExtenderError."""
+        """Request the nodes' scores without waiting. The future raises ExtenderError."""
 
     async def bind(self, pod: PodIdentity, node: str) -> None:
-        """Let the extender bind the pod. Raises ExtenderError."""
+        """Bind the pod through the extender. Raises ExtenderError."""
 
     def preempt(self, pod: PodIdentity, candidates: Mapping[str, CandidateVictims]) -> Mapping[str, VictimUIDs]:
-        """Which victims the extender agrees to, by node; waits for the answer. Raises ExtenderError."""
+        """Return the victims that the extender accepts, by node, waiting for the response. Raises ExtenderError."""
 
     def close(self) -> None:
-        """Let go of connections; the extender is not asked again."""
+        """Close the connections. The extender must not be called afterwards."""

@@ -1,4 +1,4 @@
-"""TLS towards an extender (makeTransport in pkg/scheduler/extender.go, TLSConfigFor in client-go's transport)."""
+"""TLS settings for extenders (makeTransport in pkg/scheduler/extender.go, TLSConfigFor in client-go's transport)."""
 
 from __future__ import annotations
 
@@ -20,10 +20,10 @@ class ExtenderTLSError(ValueError):
 
 
 def tls_context(extender: Extender) -> ssl.SSLContext:
-    """What connections by https to the extender are made with.
+    """Return the TLS context for HTTPS connections to an extender. Raises ExtenderTLSError.
 
-    As in kube-scheduler, `enableHTTPS` without a certificate authority means that the server's certificate is not
-    checked; without either the authorities of the system count. Raises ExtenderTLSError.
+    As in kube-scheduler, `enableHTTPS` without a CA disables verification of the server's certificate. If neither is
+    set, the system's CAs are used.
     """
     config = extender.tls_config or ExtenderTLSConfig()
     authority = bool(config.ca_data or config.ca_file)
@@ -31,8 +31,8 @@ def tls_context(extender: Extender) -> ssl.SSLContext:
         raise ExtenderTLSError("specifying a root certificates file with the insecure flag is not allowed")
     try:
         return _context(config, checked=authority or not (config.insecure or extender.enable_https))
-    except (OSError, ValueError) as problem:
-        raise ExtenderTLSError(_plain(problem)) from problem
+    except (OSError, ValueError) as exc:
+        raise ExtenderTLSError(_error_message(exc)) from exc
 
 
 def _context(config: ExtenderTLSConfig, *, checked: bool) -> ssl.SSLContext:
@@ -47,7 +47,7 @@ def _context(config: ExtenderTLSConfig, *, checked: bool) -> ssl.SSLContext:
         context.load_default_certs()
     certificate, key = _content(config.cert_data, config.cert_file), _content(config.key_data, config.key_file)
     if certificate and key:
-        _present(context, certificate, key)
+        _load_client_certificate(context, certificate, key)
     return context
 
 
@@ -55,8 +55,8 @@ def _content(data: bytes, file: str) -> bytes:
     return data or (Path(file).read_bytes() if file else b"")
 
 
-def _present(context: ssl.SSLContext, certificate: bytes, key: bytes) -> None:
-    """Python reads certificates from files only; the folder is readable by this user alone, and gone at once."""
+def _load_client_certificate(context: ssl.SSLContext, certificate: bytes, key: bytes) -> None:
+    """Load a client certificate through a private temporary directory, because `ssl` reads only files."""
     with tempfile.TemporaryDirectory(prefix="berth-") as folder:
         files = Path(folder, "tls.crt"), Path(folder, "tls.key")
         for file, content in zip(files, (certificate, key), strict=True):
@@ -64,7 +64,7 @@ def _present(context: ssl.SSLContext, certificate: bytes, key: bytes) -> None:
         context.load_cert_chain(*files)
 
 
-def _plain(problem: Exception) -> str:
-    if isinstance(problem, OSError) and problem.filename and not isinstance(problem, ssl.SSLError):
-        return f"open {problem.filename}: {(problem.strerror or '').lower()}"
-    return str(problem) or type(problem).__name__
+def _error_message(error: Exception) -> str:
+    if isinstance(error, OSError) and error.filename and not isinstance(error, ssl.SSLError):
+        return f"open {error.filename}: {(error.strerror or '').lower()}"
+    return str(error) or type(error).__name__

@@ -1,6 +1,6 @@
-"""The JSON that goes to extenders and comes back (k8s.io/kube-scheduler/extender/v1/types.go).
+"""Encodes extender requests and parses their responses (k8s.io/kube-scheduler/extender/v1/types.go).
 
-Go takes the names of fields in any case, and extenders rely on that. What comes back is read as hostile input.
+Field names are case-insensitive, as in Go, because extenders rely on that. Responses are untrusted input.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from scheduler.api.int64 import fits64
-from scheduler.client.extender.interface import ExtenderError, FilterAnswer, HostScore, VictimUIDs
+from scheduler.client.extender.interface import ExtenderError, FilterResponse, HostScore, VictimUIDs
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
@@ -21,16 +21,16 @@ if TYPE_CHECKING:
 __all__ = [
     "about_nodes",
     "about_victims",
-    "bind_answer",
     "binding",
-    "filter_answer",
-    "preemption_answer",
-    "priority_answer",
+    "parse_bind_response",
+    "parse_filter_response",
+    "parse_preemption_response",
+    "parse_priority_response",
 ]
 
 
 def about_nodes(pod: bytes, *, names: Sequence[str] | None, nodes: Iterable[bytes] | None) -> bytes:
-    """ExtenderArgs: a whole pod, and nodes by name or whole."""
+    """Encode ExtenderArgs: the full pod, with node names or full nodes."""
     listed = None if nodes is None else {"metadata": {}, "items": [msgspec.Raw(node) for node in nodes]}
     return msgspec.json.encode({"Pod": msgspec.Raw(pod), "Nodes": listed, "NodeNames": names})
 
@@ -38,7 +38,7 @@ def about_nodes(pod: bytes, *, names: Sequence[str] | None, nodes: Iterable[byte
 def about_victims(
     pod: bytes, candidates: Mapping[str, CandidateVictims], whole: Mapping[str, Sequence[bytes]] | None
 ) -> bytes:
-    """ExtenderPreemptionArgs: by node the victims' uids, or the victims themselves where `whole` has them."""
+    """Encode ExtenderPreemptionArgs: each node's victims as UIDs, or as full pods if `whole` is given."""
     by_name = meta = None
     if whole is None:
         meta = {
@@ -51,32 +51,34 @@ def about_victims(
 
 
 def binding(pod: PodIdentity, node: str) -> bytes:
-    """ExtenderBindingArgs."""
+    """Encode ExtenderBindingArgs."""
     return msgspec.json.encode({"PodName": pod.name, "PodNamespace": pod.namespace, "PodUID": pod.uid, "Node": node})
 
 
-def filter_answer(body: bytes, *, names: bool) -> FilterAnswer:
-    """ExtenderFilterResult. `names`: names of nodes come before whole ones, where there are both.
+def parse_filter_response(body: bytes, *, names: bool) -> FilterResponse:
+    """Parse an ExtenderFilterResult. With `names`, NodeNames takes precedence over Nodes; otherwise it is ignored.
 
-    An answer with neither lets no node pass. Raises ExtenderError, also for an error in the answer.
+    A response with neither field rejects all nodes. Raises ExtenderError if it is malformed or reports an error.
     """
     result = _Fields(_first_value(body), "ExtenderFilterResult")
-    if problem := result.text("Error"):
-        raise ExtenderError(problem)
+    if error := result.text("Error"):
+        raise ExtenderError(error)
     listed = result.texts("NodeNames")
     nodes = result.object("Nodes")
-    kept: list[str] = []
+    feasible: list[str] = []
     whole = False
     if names and listed is not None:
-        kept = listed
+        feasible = listed
     elif nodes is not None:
-        kept = [_node_name(node) for node in nodes.items("items")]
+        feasible = [_node_name(node) for node in nodes.items("items")]
         whole = True
-    return FilterAnswer(kept, result.text_map("FailedNodes"), result.text_map("FailedAndUnresolvableNodes"), whole)
+    return FilterResponse(
+        feasible, result.text_map("FailedNodes"), result.text_map("FailedAndUnresolvableNodes"), whole
+    )
 
 
-def priority_answer(body: bytes) -> list[HostScore]:
-    """HostPriorityList. Raises ExtenderError."""
+def parse_priority_response(body: bytes) -> list[HostScore]:
+    """Parse a HostPriorityList. Raises ExtenderError."""
     value = _first_value(body)
     if value is None:
         return []
@@ -86,21 +88,21 @@ def priority_answer(body: bytes) -> list[HostScore]:
     return [HostScore(entry.text("Host"), entry.integer("Score")) for entry in entries]
 
 
-def bind_answer(body: bytes) -> None:
-    """ExtenderBindingResult. Raises ExtenderError where the extender did not bind."""
-    if problem := _Fields(_first_value(body), "ExtenderBindingResult").text("Error"):
-        raise ExtenderError(problem)
+def parse_bind_response(body: bytes) -> None:
+    """Parse an ExtenderBindingResult. Raises ExtenderError if it is malformed or reports an error."""
+    if error := _Fields(_first_value(body), "ExtenderBindingResult").text("Error"):
+        raise ExtenderError(error)
 
 
-def preemption_answer(body: bytes) -> dict[str, VictimUIDs]:
-    """ExtenderPreemptionResult: the victims' uids by node. Raises ExtenderError."""
+def parse_preemption_response(body: bytes) -> dict[str, VictimUIDs]:
+    """Parse an ExtenderPreemptionResult into victim UIDs by node. Raises ExtenderError."""
     by_node = _Fields(_first_value(body), "ExtenderPreemptionResult").mapping("NodeNameToMetaVictims")
-    answer = {}
+    result = {}
     for node, value in by_node.items():
         victims = _Fields(value, "MetaVictims")
         uids = [_Fields(pod, "MetaPod").text("UID") for pod in victims.items("Pods")]
-        answer[node] = VictimUIDs(uids, victims.integer("NumPDBViolations"))
-    return answer
+        result[node] = VictimUIDs(uids, victims.integer("NumPDBViolations"))
+    return result
 
 
 def _victims(pods: Iterable[Any], victims: CandidateVictims) -> dict[str, Any]:
@@ -113,7 +115,7 @@ def _node_name(node: Any) -> str:
 
 
 class _Fields:
-    """A JSON object with field names in any case, read as Go reads it: null and absent are the zero value."""
+    """Reads a JSON object as Go does: names are case-insensitive, and null or absent fields have the zero value."""
 
     __slots__ = ("_type", "_values")
 
@@ -128,29 +130,29 @@ class _Fields:
 
     def text(self, field: str) -> str:
         value = self._values.get(field.lower(), "")
-        return value if isinstance(value, str) else self._refuse(field, value, "string")
+        return value if isinstance(value, str) else self._raise_type_error(field, value, "string")
 
     def integer(self, field: str) -> int:
         value = self._values.get(field.lower(), 0)
         if isinstance(value, bool) or not isinstance(value, int) or not fits64(value):
-            self._refuse(field, value, "int64")
+            self._raise_type_error(field, value, "int64")
         return int(value)
 
     def items(self, field: str) -> list[Any]:
         value = self._values.get(field.lower(), [])
-        return value if isinstance(value, list) else self._refuse(field, value, "[]")
+        return value if isinstance(value, list) else self._raise_type_error(field, value, "[]")
 
     def texts(self, field: str) -> list[str] | None:
         value = self._values.get(field.lower())
         if value is None:
             return None
         if not isinstance(value, list):
-            self._refuse(field, value, "[]string")
+            self._raise_type_error(field, value, "[]string")
         return [item if isinstance(item, str) else self._text_of(field, item) for item in value]
 
     def mapping(self, field: str) -> dict[str, Any]:
         value = self._values.get(field.lower(), {})
-        return value if isinstance(value, dict) else self._refuse(field, value, "map")
+        return value if isinstance(value, dict) else self._raise_type_error(field, value, "map")
 
     def text_map(self, field: str) -> dict[str, str]:
         return {key: self._text_of(field, value) for key, value in self.mapping(field).items()}
@@ -162,9 +164,9 @@ class _Fields:
     def _text_of(self, field: str, value: Any) -> str:
         if value is None:
             return ""
-        return value if isinstance(value, str) else self._refuse(field, value, "string")
+        return value if isinstance(value, str) else self._raise_type_error(field, value, "string")
 
-    def _refuse(self, field: str, value: Any, wanted: str) -> Any:
+    def _raise_type_error(self, field: str, value: Any, wanted: str) -> Any:
         shown = f"number {value}" if _kind(value) == "number" and wanted == "int64" else _kind(value)
         raise ExtenderError(
             f"json: cannot unmarshal {shown} into Go struct field {self._type}.{field} of type {wanted}"
@@ -172,7 +174,7 @@ class _Fields:
 
 
 def _kind(value: Any) -> str:
-    """What Go's encoding/json calls a kind of value."""
+    """Return the name that Go's encoding/json uses for the value's type."""
     if value is None:
         return "null"
     return _KINDS[type(value)]
@@ -196,18 +198,18 @@ _DECODER = json.JSONDecoder(parse_constant=_constant)
 
 
 def _first_value(body: bytes) -> Any:
-    """The first JSON value of an answer; what follows it is of no interest, as to Go's decoder."""
+    """Decode the first JSON value of a response and ignore the rest, as Go's decoder does."""
     text = body.decode(errors="replace").lstrip(" \t\r\n")
     if not text:
         raise ExtenderError("EOF")
     try:
         return _DECODER.raw_decode(text)[0]
-    except json.JSONDecodeError as problem:
-        if problem.pos >= len(text) or problem.msg.startswith("Unterminated string"):
-            raise ExtenderError("unexpected EOF") from problem
-        character = text[problem.pos]
-        if problem.msg == "Expecting value":
-            raise ExtenderError(f"invalid character '{character}' looking for beginning of value") from problem
-        raise ExtenderError(f"invalid character '{character}': {problem.msg}") from problem
-    except (RecursionError, ValueError) as problem:
-        raise ExtenderError(str(problem)) from problem
+    except json.JSONDecodeError as exc:
+        if exc.pos >= len(text) or exc.msg.startswith("Unterminated string"):
+            raise ExtenderError("unexpected EOF") from exc
+        character = text[exc.pos]
+        if exc.msg == "Expecting value":
+            raise ExtenderError(f"invalid character '{character}' looking for beginning of value") from exc
+        raise ExtenderError(f"invalid character '{character}': {exc.msg}") from exc
+    except (RecursionError, ValueError) as exc:
+        raise ExtenderError(str(exc)) from exc

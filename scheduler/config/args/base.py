@@ -1,4 +1,4 @@
-"""What every plugin's arguments have in common."""
+"""The base class of plugin arguments."""
 
 from __future__ import annotations
 
@@ -12,17 +12,17 @@ if TYPE_CHECKING:
 
 
 class PluginArgs(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
-    """Base of arguments: immutable, JSON names, every field with the default for when it is absent.
+    """Immutable plugin arguments with camelCase JSON names. Every field has a default.
 
     The JSON kind is the plugin's name followed by "Args".
     """
 
     def defaulted(self, gates: FeatureGates) -> Self:
-        """These arguments with the defaults that depend on other fields or on feature gates."""
+        """Return these arguments with the defaults that depend on other fields or on feature gates."""
         del gates
         return self
 
     def validate(self, path: str, gates: FeatureGates) -> list[FieldError]:
-        """What is wrong with these (defaulted) arguments, found at `path`; empty if nothing is."""
+        """Return the errors in these defaulted arguments, with field paths under `path`."""
         del path, gates
         return []

@@ -1,7 +1,8 @@
-"""Which plugin takes which arguments."""
+"""Maps plugin names to their argument types."""
 
 from __future__ import annotations
 
+from abc import ABC, abstractmethod
 from types import MappingProxyType
 from typing import TYPE_CHECKING
 
@@ -19,6 +20,7 @@ if TYPE_CHECKING:
 
     from scheduler.config.args.base import PluginArgs
 
+#: kube-scheduler's own argument types. Other plugins supply theirs through `ArgsProvider`.
 IN_TREE_ARGS: Mapping[str, type[PluginArgs]] = MappingProxyType(
     {
         "DefaultPreemption": DefaultPreemptionArgs,
@@ -33,6 +35,14 @@ IN_TREE_ARGS: Mapping[str, type[PluginArgs]] = MappingProxyType(
 )
 
 
+class ArgsProvider(ABC):
+    """An entry of a plugin registry that knows the type of its plugin's arguments."""
+
+    @abstractmethod
+    def args_type(self) -> type[PluginArgs] | None:
+        """Import and return the type, or None if the arguments are untyped. Raises ValueError if it is unusable."""
+
+
 class ArgsRegistry:
     """Plugin names and the args structs that their pluginConfig is decoded into. Immutable."""
 
@@ -40,7 +50,7 @@ class ArgsRegistry:
         self._types = MappingProxyType(dict(types))
 
     def extended(self, types: Mapping[str, type[PluginArgs]]) -> ArgsRegistry:
-        """This registry with the args of users' plugins.
+        """Return a copy of this registry with the argument types of out-of-tree plugins added.
 
         Raises ValueError if one of them is registered already: in-tree plugins keep their arguments.
         """
@@ -49,7 +59,7 @@ class ArgsRegistry:
         return ArgsRegistry({**self._types, **types})
 
     def get(self, plugin: str) -> type[PluginArgs] | None:
-        """The args struct of `plugin`, or None if it takes none that are typed."""
+        """Return the args struct of `plugin`, or None if it takes none that are typed."""
         return self._types.get(plugin)
 
     def __contains__(self, plugin: object) -> bool:

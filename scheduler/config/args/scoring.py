@@ -34,7 +34,7 @@ DEFAULT_RESOURCES = (ResourceSpec(name="cpu", weight=1), ResourceSpec(name="memo
 
 
 def default_resources(resources: Sequence[ResourceSpec]) -> tuple[ResourceSpec, ...]:
-    """`resources` with weight 1 where none (or 0) is given; cpu and memory if there are none."""
+    """Return `resources` with weight 1 where none (or 0) is given; cpu and memory if there are none."""
     if not resources:
         return DEFAULT_RESOURCES
     return tuple(resource if resource.weight else msgspec.structs.replace(resource, weight=1) for resource in resources)

@@ -1,13 +1,10 @@
-"""What is shown of decisions, pods and nodes: the objects of the decisions API, version 1.
+"""The response types of the decisions API, version 1. Import them from this package.
 
-The command line, the page and the static report read these and nothing else. Field names are stable: fields may be
-added, and none changes its meaning within a version. Times are RFC 3339 in UTC, durations seconds, pods
-"namespace/name". What grows with the cluster is kept in columns: lists of one length over the same nodes.
-
-All of them go by this name: import them from here.
+The command line, web UI and HTML report read only these. Within a version, fields may be added but keep their names and
+meanings. Times are RFC 3339 in UTC, durations are seconds, and pods are "namespace/name". Per-node data is in columns:
+parallel lists over the same nodes.
 """
 
-from scheduler.explain.views.base import API_VERSION, View
 from scheduler.explain.views.cluster import Found, FoundPod, NodePods, NodesView, Overview
 from scheduler.explain.views.decisions import (
     Decision,
@@ -20,31 +17,45 @@ from scheduler.explain.views.decisions import (
     Summary,
     SummaryPage,
 )
+from scheduler.explain.views.groups import (
+    Blocker,
+    Excess,
+    GroupExplanation,
+    GroupHelp,
+    GroupPlacement,
+    Members,
+    QueueList,
+    QueueView,
+)
 from scheduler.explain.views.pods import Pending, PendingGroup, PodView, QueueEvent
-from scheduler.explain.views.preemption import Preemption, PreemptionCandidate, PreemptionRefusal, Victim
-from scheduler.explain.views.whynot import (
+from scheduler.explain.views.whynot import Evaluation, Help, NearestMiss, WhyNot
+from scheduler.framework.explain.base_view import API_VERSION, View
+from scheduler.framework.explain.filter_views import (
     AffinityArithmetic,
     AffinityDomain,
-    Evaluation,
-    Help,
     Lack,
-    NearestMiss,
     SpreadArithmetic,
     SpreadDomain,
-    WhyNot,
 )
+from scheduler.framework.explain.preemption_views import Preemption, PreemptionCandidate, PreemptionRefusal, Victim
 
 __all__ = [
     "API_VERSION",
     "AffinityArithmetic",
     "AffinityDomain",
+    "Blocker",
     "Decision",
     "Evaluation",
+    "Excess",
     "Feasible",
     "Found",
     "FoundPod",
+    "GroupExplanation",
+    "GroupHelp",
+    "GroupPlacement",
     "Help",
     "Lack",
+    "Members",
     "NearestMiss",
     "NodeComparison",
     "NodePods",
@@ -58,6 +69,8 @@ __all__ = [
     "PreemptionCandidate",
     "PreemptionRefusal",
     "QueueEvent",
+    "QueueList",
+    "QueueView",
     "Rejected",
     "ScoreColumn",
     "SpreadArithmetic",

@@ -1,8 +1,8 @@
-"""The cluster and the scheduler at a glance, and what is found in them by name."""
+"""Views of nodes, the scheduler overview and search results."""
 
 from collections.abc import Mapping
 
-from scheduler.explain.views.base import View
+from scheduler.framework.explain.base_view import View
 
 
 class NodesView(View, frozen=True, kw_only=True):
@@ -45,7 +45,13 @@ class Found(View, frozen=True, kw_only=True):
 
 
 class Overview(View, frozen=True, kw_only=True):
-    """The scheduler at a glance. `counts` of attempts since the start by result; `records` kept, `bytes` they take."""
+    """The scheduler overview.
+
+    `counts` has the attempts since startup by result; `records` and `bytes` give the size of the record store.
+    `kubernetes_version` is the kube-scheduler release that Berth reproduces, `cluster_version` the API server's.
+    `version_warning` is set if their minor releases differ or the API server's could not be read.
+    `volcano_scheduler` is the name of the Volcano profile, if there is one.
+    """
 
     time: str
     version: str
@@ -60,3 +66,6 @@ class Overview(View, frozen=True, kw_only=True):
     records: int
     bytes: int
     recording: bool = True
+    cluster_version: str = ""
+    version_warning: str = ""
+    volcano_scheduler: str = ""

@@ -1,9 +1,9 @@
-"""Attempts: in a line, whole, and by two nodes of one."""
+"""Views of attempts: summaries, full decisions and node comparisons."""
 
 from collections.abc import Mapping
 
 from scheduler.explain.record import PostFilterRecord, ReservationRecord
-from scheduler.explain.views.base import View
+from scheduler.framework.explain.base_view import View
 
 
 class Summary(View, frozen=True, kw_only=True):
@@ -56,10 +56,10 @@ class Feasible(View, frozen=True, kw_only=True):
 
 
 class Rejected(View, frozen=True, kw_only=True):
-    """Nodes that were turned down in the same way, by the first plugin to do so.
+    """Nodes rejected for the same reasons by the same plugin, the first to reject them.
 
-    `left_out`: not looked at, since PreFilter restricted the nodes. `words`: the same for people, as what follows
-    "they" ("lack CPU"), where it was worked out.
+    `left_out`: PreFilter excluded them, so they were not evaluated. `words`: the reason as a plural verb phrase ("lack
+    CPU"), if computed.
     """
 
     plugin: str
@@ -108,9 +108,9 @@ class Decision(View, frozen=True, kw_only=True):
 
 
 class PluginDifference(View, frozen=True, kw_only=True):
-    """What one plugin makes of two nodes: `points` of the total for the first, what it gave to each before normalizing.
+    """One plugin's scores for two nodes: its part of the first node's lead (`points`), and both raw scores.
 
-    `words`: the difference in words, where the cluster tells it ("34% against 61% of CPU requested").
+    `words` describes the cause, if the cluster state shows it ("34% against 61% of CPU requested").
     """
 
     plugin: str
@@ -120,9 +120,9 @@ class PluginDifference(View, frozen=True, kw_only=True):
 
 
 class NodeComparison(View, frozen=True, kw_only=True):
-    """Why one node and not another. `lead` is in points; `parts` are the plugins that differ, by size.
+    """A comparison of two nodes. `lead` is in points; `parts` lists the plugins that differ, by size.
 
-    `rejected`: how the other was turned down, if it was; there are no points then.
+    If the other node was rejected, `rejected` says why and there are no points.
     """
 
     node: str

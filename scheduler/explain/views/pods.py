@@ -1,9 +1,10 @@
-"""Pods and what the queue does with them: one at a time, and all that wait."""
+"""Views of a pod, its queue history and groups of pending pods."""
 
 from collections.abc import Mapping
 
-from scheduler.explain.views.base import View
 from scheduler.explain.views.decisions import Decision, Summary
+from scheduler.explain.views.groups import GroupPlacement
+from scheduler.framework.explain.base_view import View
 
 
 class QueueEvent(View, frozen=True, kw_only=True):
@@ -30,7 +31,7 @@ class PodView(View, frozen=True, kw_only=True):
 
     `state` is Scheduled, Pending or Unknown (nothing is known of it). `queue`: active, backoff, unschedulable, gated,
     inFlight, waitingOnPermit, binding, or "" for a pod that is placed. `waits_for`: the plugins whose events would wake
-    it; `next_try` when it is tried again by itself, if ever.
+    it; `next_try` when it is tried again by itself, if ever. `pod_group` and `placement` are for the Volcano profile.
     """
 
     pod: str
@@ -48,6 +49,8 @@ class PodView(View, frozen=True, kw_only=True):
     history: tuple[QueueEvent, ...] = ()
     latest: Decision | None = None
     decisions: tuple[Summary, ...] = ()
+    pod_group: str = ""
+    placement: GroupPlacement | None = None
 
 
 class PendingGroup(View, frozen=True, kw_only=True):

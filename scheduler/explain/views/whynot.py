@@ -1,19 +1,12 @@
-"""Why a pod fits nowhere as things are, and what would help it."""
+"""Views of why a pod is unschedulable, and of suggestions."""
 
 from collections.abc import Mapping
 
-from scheduler.explain.views.base import View
 from scheduler.explain.views.decisions import Decision, Rejected
-from scheduler.explain.views.preemption import Preemption
-
-
-class Lack(View, frozen=True, kw_only=True):
-    """What a node lacks for a pod. Amounts as Kubernetes quantities."""
-
-    resource: str
-    wanted: str
-    free: str
-    short: str
+from scheduler.explain.views.groups import GroupExplanation
+from scheduler.framework.explain.base_view import View
+from scheduler.framework.explain.filter_views import AffinityArithmetic, Lack, SpreadArithmetic
+from scheduler.framework.explain.preemption_views import Preemption
 
 
 class NearestMiss(View, frozen=True, kw_only=True):
@@ -24,57 +17,12 @@ class NearestMiss(View, frozen=True, kw_only=True):
     lacks: tuple[Lack, ...] = ()
 
 
-class SpreadDomain(View, frozen=True, kw_only=True):
-    """A domain of a spread constraint; `fits`: whether a pod more keeps the skew. `nodes` that count for it.
-
-    `usable`: how many of its nodes nothing but this constraint keeps the pod off.
-    """
-
-    name: str
-    count: int
-    nodes: int
-    fits: bool
-    usable: int = 0
-
-
-class SpreadArithmetic(View, frozen=True, kw_only=True):
-    """How a spread constraint comes out: count + self_match - minimum must not exceed max_skew."""
-
-    topology_key: str
-    max_skew: int
-    min_domains: int = 0
-    selector: str = ""
-    minimum: int
-    self_match: int
-    domains: tuple[SpreadDomain, ...]
-    sentence: str
-
-
-class AffinityDomain(View, frozen=True, kw_only=True):
-    """A domain of an affinity term, and how many pods in it match."""
-
-    name: str
-    count: int
-    nodes: int
-
-
-class AffinityArithmetic(View, frozen=True, kw_only=True):
-    """How a term of pod (anti-)affinity comes out. `kind`: affinity, antiAffinity, existingAntiAffinity."""
-
-    kind: str
-    topology_key: str
-    selector: str = ""
-    namespaces: tuple[str, ...] = ()
-    domains: tuple[AffinityDomain, ...] = ()
-    pods: tuple[str, ...] = ()
-    sentence: str
-
-
 class Help(View, frozen=True, kw_only=True):
     """A change that would let the pod be placed, tried before it is listed.
 
     `kind` names the change for machines (lowerRequests, tolerate, removeTaint, addNode, ...); `change` has its details.
     `nodes`: (some of) the nodes that it opens, `opens` how many. `cost` orders: the lower, the smaller the change.
+    `commands`: the shell lines that apply it, if kubectl can.
     """
 
     kind: str
@@ -83,12 +31,14 @@ class Help(View, frozen=True, kw_only=True):
     opens: int
     nodes: tuple[str, ...] = ()
     cost: int = 0
+    commands: tuple[str, ...] = ()
 
 
 class WhyNot(View, frozen=True, kw_only=True):
-    """Why a pod fits nowhere, and what would help. `facts`: what else the objects tell, a sentence each.
+    """Why a pod fits no node, with suggestions.
 
-    `tried`: how many changes were tried; `not_tried`: what could not be, and why.
+    `facts` has further observations, one sentence each. `tried` counts the changes tried; `not_tried` says what could
+    not be tried, and why.
     """
 
     sentence: str
@@ -106,9 +56,11 @@ class Evaluation(View, frozen=True, kw_only=True):
     """What the scheduler would decide on a pod now, with nothing changed by asking.
 
     `preemption`: whether evictions would make room for a pod that finds no node; None where none would be tried.
+    `group`: the explanation of its pod group, for a pod of the Volcano profile.
     """
 
     time: str
     decision: Decision
     why_not: WhyNot | None = None
     preemption: Preemption | None = None
+    group: GroupExplanation | None = None

@@ -1,17 +1,16 @@
-"""Why a pod fits on no node, how far it is from it, and what would help: changes that were tried, all of them.
+"""Explains why a pod fits no node, finds the nearest miss, and suggests verified changes.
 
-    steps = why_not(state, profile, pod)           # a generator: each step is short, whole, and leaves no trace
-    answer = explain(state, profile, pod)          # the same, run to its end
+    steps = why_not(state, profile, pod)     # a generator of short steps
+    result = explain(state, profile, pod)    # the same, run to completion
 
-`state` is a ClusterState, live or simulated, `profile` the Profile that the pod asks for and `pod` its PodInfo, which
-must not be assigned. Both give a `views.WhyNot`, or None if the pod fits on some node by now. Between two steps of the
-generator the state may change: each step looks at it as it is then.
+`state` is a live or simulated ClusterState, `profile` the pod's Profile, and `pod` an unassigned PodInfo. Both return a
+`views.WhyNot`, or None if the pod now fits. The state may change between steps; each step reads the current state and
+undoes its own trial changes.
 
-Only PreFilter and Filter plugins are asked, as they are in any attempt, so that nothing is reserved, evicted or
-written. Extenders are not asked; `WhyNot.not_tried` says so. What is tried (other nodes, fewer pods, other objects) is
-undone before the step is over. To show the answer: `text.parts`.
+Only PreFilter and Filter plugins run, so nothing is reserved, evicted or written. Extenders are not called, which
+`WhyNot.not_tried` reports. `text.parts` renders the result.
 """
 
-from scheduler.explain.whynot.answer import explain, why_not
+from scheduler.explain.whynot.report import explain, why_not
 
 __all__ = ["explain", "why_not"]

@@ -1,4 +1,4 @@
-"""The node that lacks least."""
+"""Finds the node that comes closest to fitting the pod."""
 
 from __future__ import annotations
 
@@ -7,16 +7,16 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 
 from scheduler.explain.views import NearestMiss
-from scheduler.explain.whynot.resources import kinds_short, lacks, shortage
-from scheduler.explain.whynot.wording import listed, resource_word
 from scheduler.explain.whynot.words import words_of
-from scheduler.framework.names import NODE_RESOURCES_FIT
+from scheduler.framework.explain.explainers import filter_explainers, isolated
+from scheduler.framework.explain.interface import ShortageExplainer
+from scheduler.framework.explain.wording import listed, resource_word
 
 if TYPE_CHECKING:
     import numpy.typing as npt
 
     from scheduler.explain.views import Lack
-    from scheduler.explain.whynot.survey import Survey
+    from scheduler.framework.explain.survey import Survey
 
 
 _EQUAL: Final = 3
@@ -24,25 +24,27 @@ _EQUAL: Final = 3
 
 
 def things_missing(survey: Survey) -> npt.NDArray[np.float64]:
-    """float64 over rows: how far the node is from taking the pod, inf for rows out of the question.
+    """Return each node's distance from fitting the pod, or inf for feasible and unused rows.
 
     The whole part counts what stands in the way, each resource that is short by itself; the fraction says how much of
     the requests is missing, so that of two nodes which lack one thing each the one that lacks less comes first.
     """
     things = survey.obstacles.astype(np.float64)
-    if NODE_RESOURCES_FIT in survey.codes:
-        things += np.maximum(kinds_short(survey) - 1, 0)
-    missing = shortage(survey)
-    # What is no matter of amounts counts as much as a resource that is missing whole.
-    others = survey.obstacles - (survey.codes[NODE_RESOURCES_FIT] != 0 if NODE_RESOURCES_FIT in survey.codes else 0)
-    weight = missing + others
+    # A rejection without amounts weighs as much as a resource that is missing entirely.
+    weight = things.copy()
+    for name, explainer in filter_explainers(survey, ShortageExplainer).items():
+        with isolated(survey.errors, name):
+            resources, shares = explainer.shortages(survey)
+            things += np.maximum(resources - 1, 0)
+            weight -= survey.codes.get(name, 0) != 0
+            weight += shares
     things += weight / (1 + weight)
     things[~survey.live | survey.fits] = np.inf
     return things
 
 
 def nearest_miss(survey: Survey) -> NearestMiss | None:
-    """The node with the fewest obstacles, and of those the one that lacks the smallest amounts.
+    """Return the node with the fewest obstacles, and of those the one that lacks the smallest amounts.
 
     None if no node stands out.
     """
@@ -54,20 +56,24 @@ def nearest_miss(survey: Survey) -> NearestMiss | None:
         return None
     rows = np.flatnonzero(things == least).tolist()
     row = min(rows, key=survey.state.nodes.name)
-    missing = lacks(survey, row)
+    lacks: dict[str, tuple[Lack, ...]] = {}
+    for plugin, explainer in filter_explainers(survey, ShortageExplainer).items():
+        with isolated(survey.errors, plugin):
+            lacks[plugin] = tuple(explainer.lacks(survey, row))
+    missing = tuple(lack for some in lacks.values() for lack in some)
     if not missing and (len(rows) > _EQUAL or len(rows) == survey.live.sum() > 1):
         return None
     name = survey.state.nodes.name(row)
     parts = []
     for status in survey.statuses(row):
-        if status.plugin == NODE_RESOURCES_FIT and missing:
-            parts.append(f"lacks {listed([lack_text(lack) for lack in missing], most=5)}")
+        if lacks.get(status.plugin):
+            parts.append(f"lacks {listed([lack_text(lack) for lack in lacks[status.plugin]], most=5)}")
         else:
             words, _ = next(iter(words_of(survey, status, np.array([row]))))
             parts.append(words.one)
     alone = survey.live.sum() == 1
-    told = f"{name} {listed(parts, most=9)}" if alone else f"{name} comes nearest: it {listed(parts, most=9)}"
-    return NearestMiss(node=name, sentence=told, lacks=missing)
+    text = f"{name} {listed(parts, most=9)}" if alone else f"{name} comes nearest: it {listed(parts, most=9)}"
+    return NearestMiss(node=name, sentence=text, lacks=missing)
 
 
 def lack_text(lack: Lack) -> str:

@@ -1,4 +1,4 @@
-"""The nodes by why they are turned down, in words that say more than the plugins' own."""
+"""Groups rejected nodes by reason, in more detail than the plugins' messages."""
 
 from __future__ import annotations
 
@@ -7,20 +7,20 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from scheduler.explain.views import Rejected
-from scheduler.explain.whynot.wording import count
-from scheduler.explain.whynot.words import Words, words_of
+from scheduler.explain.whynot.words import words_of
+from scheduler.framework.explain.wording import Words, count
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from scheduler.explain.whynot.survey import Survey
+    from scheduler.framework.explain.survey import Survey
     from scheduler.framework.status import Status
 
 _SHOWN = 5
 
 
 class Group:
-    """Nodes that are turned down in the same way, by the first plugin to do so; `rows` in the order of their names."""
+    """Nodes whose first failing plugin rejects them for the same reason; `rows` is sorted by node name."""
 
     __slots__ = ("left_out", "rows", "status", "words")
 
@@ -37,7 +37,7 @@ class Group:
 
 
 def groups_of(survey: Survey) -> list[Group]:
-    """All nodes by reason, the largest group first."""
+    """Return all nodes by reason, the largest group first."""
     found: list[Group] = []
     if survey.refusal is not None:
         rows = np.flatnonzero(survey.live)
@@ -50,7 +50,7 @@ def groups_of(survey: Survey) -> list[Group]:
 
 
 def _left_out(survey: Survey) -> list[Group]:
-    """The nodes that PreFilter plugins leave out, by what those plugins say of them as filters."""
+    """Group the nodes that PreFilter plugins exclude."""
     if survey.outcome.names is None:
         return []
     rows = np.flatnonzero(survey.live & ~survey.rejections.evaluated)
@@ -71,7 +71,7 @@ def _by_name(survey: Survey, rows: list[int]) -> list[int]:
 
 
 def views(survey: Survey, groups: Sequence[Group]) -> tuple[Rejected, ...]:
-    """The groups as they are shown."""
+    """Convert groups to their API views."""
     return tuple(
         Rejected(
             plugin=group.status.plugin,
@@ -86,7 +86,7 @@ def views(survey: Survey, groups: Sequence[Group]) -> tuple[Rejected, ...]:
 
 
 def sentence(survey: Survey, groups: Sequence[Group], name: str) -> str:
-    """Why the pod, called `name`, fits nowhere, in one sentence."""
+    """Return why the pod, called `name`, fits nowhere, in one sentence."""
     total = int(survey.live.sum())
     if survey.refusal is not None:
         return f"{name} can't be placed on any node: {survey.refusal.message}"

@@ -1,50 +1,29 @@
-"""The search for what would help: single changes first, pairs of them only if no single one does."""
+"""Searches for suggestions: single changes first, and pairs only if no single change is enough."""
 
 from __future__ import annotations
 
+from functools import partial
 from itertools import combinations
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
 from scheduler.explain.views import Help
-from scheduler.explain.whynot.change import Change, both
-from scheduler.explain.whynot.helps import (
-    affinity,
-    claims,
-    evict,
-    labels,
-    moves,
-    nodes,
-    ports,
-    requests,
-    space,
-    spread,
-    taints,
-    volumes,
-)
+from scheduler.explain.whynot.suggestions import evict, moves, nodes
+from scheduler.framework.explain.explainers import attributed, filter_explainers, isolated
+from scheduler.framework.explain.interface import FilterExplainer
+from scheduler.framework.explain.kubectl import shell_lines
+from scheduler.framework.explain.suggestion import Suggestion, both
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator, Iterator, Sequence
 
-    from scheduler.explain.whynot.bench import Bench
-    from scheduler.explain.whynot.change import Option
-    from scheduler.explain.whynot.survey import Survey
+    from scheduler.explain.whynot.verifier import Verifier
+    from scheduler.framework.explain.suggestion import Option
+    from scheduler.framework.explain.survey import Survey
 
     Steps = Generator[None, None, list["Found"]]
 
-_GENERATORS: Final[tuple[Callable[[Survey], Iterator[Option]], ...]] = (
-    taints.options,
-    requests.options,
-    labels.options,
-    spread.options,
-    affinity.options,
-    ports.options,
-    volumes.options,
-    claims.options,
-    space.options,
-    nodes.options,
-)
 _SINGLES: Final = 150
 _PAIRS: Final = 60
 _PARTS: Final = 24
@@ -63,13 +42,13 @@ class Found:
 
     __slots__ = ("change", "nodes", "opens")
 
-    def __init__(self, change: Change, nodes: list[str], opens: int) -> None:
+    def __init__(self, change: Suggestion, nodes: list[str], opens: int) -> None:
         self.change = change
         self.nodes = nodes
         self.opens = opens
 
     def help(self) -> Help:
-        """What is shown of it."""
+        """Return the suggestion's API view."""
         change = self.change
         return Help(
             kind=change.kind,
@@ -78,13 +57,14 @@ class Found:
             opens=self.opens,
             nodes=tuple(self.nodes[:_NAMED]),
             cost=change.cost,
+            commands=shell_lines(change.kubectl),
         )
 
 
-def search(bench: Bench, shown: int) -> Steps:
-    """The cheapest changes that help, `shown` at most; a step for each that is tried."""
+def search(bench: Verifier, shown: int) -> Steps:
+    """Return at most `shown` of the cheapest verified changes, yielding after each trial."""
     options: list[Option] = []
-    for generator in _GENERATORS:
+    for generator in generators(bench.survey()):
         options += filter(None, generator(bench.survey()))
         yield
     victims: list[evict.Victims] = []
@@ -106,23 +86,40 @@ def search(bench: Bench, shown: int) -> Steps:
     return _best(found, shown)
 
 
-def _singles(bench: Bench, options: Sequence[Option], shown: int) -> Steps:
+def generators(survey: Survey) -> list[Callable[[Survey], Iterator[Option]]]:
+    """Return the sources of options: each filter's explainer, and new nodes."""
+    explainers = filter_explainers(survey, FilterExplainer)
+    return [*(partial(_plugin_options, name, explainer) for name, explainer in explainers.items()), nodes.options]
+
+
+def _plugin_options(name: str, explainer: FilterExplainer, survey: Survey) -> Iterator[Option]:
+    options: list[Option] = []
+    with isolated(survey.errors, name):
+        for item in explainer.suggest(survey):
+            alternatives = item if isinstance(item, tuple) else (item,)
+            options.append(tuple(attributed(one, name) for one in alternatives))
+    return iter(options)
+
+
+def _singles(verifier: Verifier, options: Sequence[Option], shown: int) -> Steps:
     found: list[Found] = []
     for option in options:
-        if bench.tried >= _SINGLES or len(_best(found, shown)) >= shown:
+        if verifier.tried >= _SINGLES or len(_best(found, shown)) >= shown:
             break
-        one = yield from _tried(bench, option)
+        one = yield from _tried(verifier, option)
         if one is not None:
             found.append(one)
     return found
 
 
-def _tried(bench: Bench, option: Option) -> Generator[None, None, Found | None]:
-    """All ways of an option that help, as one."""
+def _tried(verifier: Verifier, option: Option) -> Generator[None, None, Found | None]:
+    """Try an option's alternatives and merge the successful ones."""
     opened: dict[str, None] = {}
-    which: list[Change] = []
+    which: list[Suggestion] = []
     for change in option:
-        names = bench.opened(change)
+        names: list[str] = []
+        with isolated(verifier.errors, *change.sources):
+            names = verifier.opened(change)
         yield
         if names:
             which.append(change)
@@ -132,12 +129,18 @@ def _tried(bench: Bench, option: Option) -> Generator[None, None, Found | None]:
     first = which[0]
     new = {node.metadata.name for change in which for node in change.new}
     known = sorted(opened.keys() - new)
-    return Found(first if first.merge is None else first.merge(which), known, len(opened))
+    with isolated(verifier.errors, *first.sources):
+        merged = first if first.merge is None else first.merge(which)
+        for plugin in first.sources:
+            merged = attributed(merged, plugin)
+        merged.sentence(known)  # a plugin's text must fail here, not while the response is built
+        return Found(merged, known, len(opened))
+    return None
 
 
-def _pairs(bench: Bench, options: Sequence[Option], shown: int) -> Steps:
-    """Two changes at once, where together they are about all that keeps the pod off some node."""
-    survey = bench.survey()
+def _pairs(verifier: Verifier, options: Sequence[Option], shown: int) -> Steps:
+    """Try pairs of changes that together address every plugin that rejects some node."""
+    survey = verifier.survey()
     obstacles = _obstacle_sets(survey)
     parts = [change for option in options if option[0].kind != "addNode" for change in option[:2]][:_PARTS]
     pairs = [
@@ -149,36 +152,47 @@ def _pairs(bench: Bench, options: Sequence[Option], shown: int) -> Steps:
     yield
     found: list[Found] = []
     for one, other in pairs[:_PAIRS]:
-        change = both(one, other)
-        opened = bench.opened(change)
+        pair = _try_pair(verifier, one, other)
         yield
-        if opened:
-            found.append(Found(change, change.known(opened), len(opened)))
+        if pair is not None:
+            found.append(pair)
             if len(_best(found, shown)) >= shown:
                 break
     return found
 
 
-def _behind_refusals(bench: Bench, options: Sequence[Option], shown: int) -> Steps:
-    """Pairs of what would let the pod be looked at, where it isn't, and what it would find in its way then."""
+def _behind_refusals(verifier: Verifier, options: Sequence[Option], shown: int) -> Steps:
+    """Pair each fix for a PreFilter rejection with fixes for the rejections that it uncovers."""
     found: list[Found] = []
-    for first in [option[0] for option in options][:_FIRST] if bench.survey().refusal is not None else ():
-        behind = bench.behind(first, _GENERATORS)
+    for first in [option[0] for option in options][:_FIRST] if verifier.survey().refusal is not None else ():
+        behind: list[Option] = []
+        with isolated(verifier.errors, *first.sources):
+            behind = verifier.behind(first, generators(verifier.survey()))
         yield
         changes = sorted((option[0] for option in behind), key=lambda change: change.cost)
         for other in changes[:_BEHIND]:
-            change = both(first, other)
-            opened = bench.opened(change)
+            pair = _try_pair(verifier, first, other)
             yield
-            if opened:
-                found.append(Found(change, change.known(opened), len(opened)))
+            if pair is not None:
+                found.append(pair)
                 if len(_best(found, shown)) >= shown:
                     return found
     return found
 
 
+def _try_pair(verifier: Verifier, first: Suggestion, second: Suggestion) -> Found | None:
+    sources = first.sources | second.sources
+    # A plugin that has already failed is the likely cause, so its partner is not blamed.
+    with isolated(verifier.errors, *(sources & verifier.errors.keys() or sources)):
+        change = both(first, second)
+        if opened := verifier.opened(change):
+            change.sentence(change.known(opened))
+            return Found(change, change.known(opened), len(opened))
+    return None
+
+
 def _obstacle_sets(survey: Survey) -> list[frozenset[str]]:
-    """What keeps the pod off nodes with few obstacles, each combination once."""
+    """Return the distinct sets of rejecting plugins among nodes with few rejections."""
     if survey.refusal is not None:
         return [frozenset((survey.refusal.plugin,))]
     plugins = list(survey.codes)
@@ -192,21 +206,21 @@ def _obstacle_sets(survey: Survey) -> list[frozenset[str]]:
     ]
 
 
-def _compatible(one: Change, other: Change) -> bool:
+def _compatible(one: Suggestion, other: Suggestion) -> bool:
     """Whether two changes are different things."""
     if one.kind != other.kind:
         return not (one.gone and other.gone)
-    return one.details != other.details and not one.nodes and not one.gone and one.kind != "lowerRequests"
+    return one.details != other.details and not one.nodes and not one.gone and not one.adjusts_amounts
 
 
 def _best(found: Sequence[Found], shown: int) -> list[Found]:
-    """The cheapest, not too many of a kind, and nothing twice."""
+    """Return the cheapest distinct suggestions, with a limit per kind."""
     kept: list[Found] = []
     seen: set[object] = set()
     for one in sorted(found, key=lambda one: (one.change.cost, -len(one.nodes))):
         change = one.change
         same_kind = sum(1 for other in kept if other.change.kind == change.kind)
-        details = change.details.keys() if change.kind == "lowerRequests" else change.details.items()
+        details = change.details.keys() if change.adjusts_amounts else change.details.items()
         key = (change.kind, tuple(sorted(details)))
         if key in seen or same_kind >= (1 if change.kind in _ONCE else _PER_KIND):
             continue

@@ -1,4 +1,4 @@
-"""Which victims break a PodDisruptionBudget (FilterVictimsWithPDBViolation in pkg/scheduler/framework/preemption)."""
+"""Finds PodDisruptionBudget violations (FilterVictimsWithPDBViolation in pkg/scheduler/framework/preemption)."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class Budget(msgspec.Struct, frozen=True):
 
 
 class Budgets:
-    """All budgets, as of one moment."""
+    """A snapshot of all PodDisruptionBudgets."""
 
     def __init__(self, budgets: Iterable[PodDisruptionBudget]) -> None:
         self._budgets = [budget for budget in map(_compiled, budgets) if budget is not None]
@@ -39,9 +39,9 @@ class Budgets:
         return bool(self._budgets)
 
     def violating(self, victims: Sequence[PodInfo]) -> list[bool]:
-        """For each of a node's victims whether its eviction breaks a budget, if they go in this order.
+        """Return whether each victim's eviction violates a budget, if they are evicted in this order.
 
-        Budgets are charged as they come; the first that is exhausted ends the charging for that pod.
+        Matching budgets are decremented in order, stopping for each pod at the first exhausted one.
         """
         if not self._budgets:
             return [False] * len(victims)
@@ -79,7 +79,7 @@ class BudgetSource:
         self._budgets = Budgets(())
 
     def current(self) -> Budgets:
-        """The budgets as they are now."""
+        """Return the current budgets."""
         version = self._objects.version(KIND)
         if version != self._version:
             self._budgets = Budgets(self._objects.all(KIND))
@@ -88,7 +88,7 @@ class BudgetSource:
 
 
 def _compiled(budget: PodDisruptionBudget) -> Budget | None:
-    """A budget, or None if its selector is missing, empty or does not parse: then it is about no pod."""
+    """Compile a budget. Return None if its selector is missing, empty or invalid, and so matches no pod."""
     try:
         selector = compile_label_selector(budget.spec.selector)
     except SelectorError:

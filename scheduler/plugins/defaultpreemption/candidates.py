@@ -1,4 +1,4 @@
-"""The nodes on which preemption would help (preemption.go, findCandidates and DryRunPreemption)."""
+"""Finds the candidate nodes for preemption (preemption.go, findCandidates and DryRunPreemption)."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 import numpy.typing as npt
 
+from scheduler.concurrency.suspension import checkpoint
 from scheduler.framework.status import Code
 from scheduler.plugins.defaultpreemption.filters import DryRunFilters
 from scheduler.plugins.defaultpreemption.orders import KnownOrders
@@ -25,21 +26,22 @@ if TYPE_CHECKING:
 Rows = npt.NDArray[np.intp]
 
 _AT_ONCE: Final = 64
-"""At least so many nodes are tried in one go once some have not helped."""
+"""The minimum batch size, in nodes, after the first batch yielded too few candidates."""
 
 
 def candidates_wanted(args: DefaultPreemptionArgs, nodes: int) -> int:
-    """How many candidates are enough, of that many nodes that might help (calculateNumCandidates)."""
+    """Return how many candidates to find among `nodes` potential nodes (calculateNumCandidates)."""
     share = nodes * args.min_candidate_nodes_percentage // 100
     return min(max(share, args.min_candidate_nodes_absolute), nodes)
 
 
 class DryRun:
-    """Evictions tried node by node.
+    """Simulates evictions node by node.
 
-    `candidates` are the nodes where they help, as many as are wanted of those that break a budget and as many of those
-    that break none; `tried` counts the nodes where they do not help by why, `helped` those where they do, and `errors`
-    are what went wrong.
+    - `candidates`: the nodes where preemption succeeds, up to `wanted` with budget violations and `wanted` without.
+    - `helped`: the number of nodes where it succeeds.
+    - `tried`: the number of nodes where it fails, by status.
+    - `errors`: the messages of the Error statuses.
     """
 
     def __init__(
@@ -51,16 +53,16 @@ class DryRun:
         self._now = now
         self._orders = orders if orders is not None and orders.state is cycle.state else KnownOrders(cycle.state)
         self._kept = [0, 0]
-        """Candidates by whether they break a budget."""
+        """The number of candidates without and with budget violations."""
         self.candidates: list[Eviction] = []
         self.helped = 0
         self.tried: Counter[Status] = Counter()
         self.errors: list[str] = []
 
     def run(self, rows: Rows, wanted: int) -> None:
-        """Try these nodes in turn until there are enough candidates, and one among them that breaks no budget.
+        """Try the rows in order until there are `wanted` candidates and at least one violates no budget.
 
-        Where 0 are wanted all are tried and none is kept.
+        If `wanted` is 0, try every row and store no candidate.
         """
         start, step = 0, wanted or len(rows)
         while start < len(rows):
@@ -74,14 +76,18 @@ class DryRun:
         if filters.columns_only:
             orders = self._orders.of(cycle, rows, budgets, now)
             return orders.outcomes_of(cycle).of(cycle, filters, rows, orders)
-        return Tried.of([select_victims(cycle, filters, row, budgets, now) for row in rows.tolist()])
+        outcomes = []
+        for row in rows.tolist():
+            checkpoint()
+            outcomes.append(select_victims(cycle, filters, row, budgets, now))
+        return Tried.of(outcomes)
 
     def _take(self, tried: Tried, wanted: int) -> bool:
-        """Note what came of some nodes, in turn, until there are enough candidates; whether there are."""
+        """Record outcomes in order until there are enough candidates; return whether there are."""
         helping = (tried.kinds != REFUSED).nonzero()[0]
         if not wanted or np.count_nonzero(tried.kinds == BREAKING):
             taken, end = self._choose(tried, helping.tolist(), wanted)
-        else:  # the first ones are as good as any others
+        else:  # no budget is violated, so take the first ones
             missing = max(wanted - len(self.candidates), 0 if self._kept[False] else 1)
             taken = helping[:missing].tolist()
             end = taken[-1] + 1 if len(taken) == missing else len(tried.kinds)
@@ -94,7 +100,7 @@ class DryRun:
         return self._kept[False] > 0 and len(self.candidates) >= wanted
 
     def _choose(self, tried: Tried, helping: list[int], wanted: int) -> tuple[list[int], int]:
-        """Which of these places become candidates, and how many places are looked at for that."""
+        """Return the positions in `helping` that become candidates, and the number of outcomes examined."""
         kept, known = self._kept, len(self.candidates)
         taken: list[int] = []
         for place in helping:

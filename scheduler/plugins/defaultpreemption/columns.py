@@ -1,9 +1,9 @@
-"""The same for many nodes at once, where it is a matter of amounts only (see `victims`)."""
+"""Selects victims on many nodes at once, if only resource amounts matter. `victims` handles the general case."""
 
 from __future__ import annotations
 
 from itertools import chain
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, Protocol
 
 import numpy as np
 import numpy.typing as npt
@@ -13,28 +13,39 @@ from scheduler.plugins.defaultpreemption.victims import NO_VICTIMS
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from scheduler.cache.nominations import Rivals
+    from scheduler.cache.nominations import NominatedPods
+    from scheduler.cache.shapes import Usage
     from scheduler.cache.what_if import ColumnTrial
     from scheduler.framework.cycle import Cycle
     from scheduler.framework.interface import Eviction
     from scheduler.framework.status import Status
     from scheduler.plugins.defaultpreemption.filters import DryRunFilters
-    from scheduler.plugins.defaultpreemption.orders import Orders
+    from scheduler.plugins.defaultpreemption.victims import Order
 
 NOBODY: Final = -1
-"""In the place of a possible victim where a node has no more of them."""
+"""Pads a node's list of potential victims."""
 
 Rows = npt.NDArray[np.intp]
 Mask = npt.NDArray[np.bool_]
 
 
-def select_victims_by_columns(
-    cycle: Cycle, filters: DryRunFilters, indices: Rows, orders: Orders, rivals: Rivals
-) -> dict[int, Eviction | Status]:
-    """By row, whom to evict or why that does not help; the rows' k-th pods are all put back in one go.
+class OrderColumns(Protocol):
+    """The columns of `orders.Orders` that dry runs read."""
 
-    `indices` are the rows, in which `orders` must be up to date; `rivals` the nominated pods that matter as much, there
-    or elsewhere.
+    by_row: list[Order | None]
+    taken: Rows
+    stale: Mask
+    made: npt.NDArray[np.int64]
+    usages: list[Usage]
+
+
+def select_victims_by_columns(
+    cycle: Cycle, filters: DryRunFilters, indices: Rows, orders: OrderColumns, rivals: NominatedPods
+) -> dict[int, Eviction | Status]:
+    """Return the eviction or the rejection for each row. The k-th pod of every row is reprieved in one step.
+
+    `orders` must be up to date for the rows in `indices`. `rivals` are the nominated pods of equal or higher priority,
+    on any node.
     """
     somebody = orders.taken[indices, 0] != NOBODY
     found: dict[int, Eviction | Status] = dict.fromkeys(indices[~somebody].tolist(), NO_VICTIMS)
@@ -67,7 +78,7 @@ def select_victims_by_columns(
             if not len(some):
                 continue
             trial.move(indices[some], taken[some, place], 1)
-            misfits = asked.misfits(indices[some])
+            misfits = asked.infeasible(indices[some])
             victims[some[~misfits], place] = False
             gone = some[misfits]
             trial.move(indices[gone], taken[gone, place], -1)
@@ -79,9 +90,9 @@ def select_victims_by_columns(
 
 
 class _WithRivals:
-    """The filters, asked about nodes with the pods on them that are nominated there, and without these."""
+    """Runs the filters on nodes both with and without their nominated pods."""
 
-    def __init__(self, filters: DryRunFilters, trial: ColumnTrial, rivals: Rivals, size: int) -> None:
+    def __init__(self, filters: DryRunFilters, trial: ColumnTrial, rivals: NominatedPods, size: int) -> None:
         self._filters = filters
         self._trial = trial
         self._rivals = rivals
@@ -89,7 +100,7 @@ class _WithRivals:
         self._contested[rivals.rows] = True
 
     def verdicts(self, rows: Rows) -> Iterator[tuple[Status, Rows]]:
-        """(refusal, positions in `rows`); of the refusals of a node the first one counts."""
+        """Return (rejection, positions in `rows`) pairs. Only a node's first rejection counts."""
         contested = np.flatnonzero(self._contested[rows])
         with_rivals: list[tuple[Status, Rows]] = []
         if len(contested):
@@ -98,13 +109,13 @@ class _WithRivals:
             self._move(-1)
         return chain(with_rivals, self._filters.verdicts(rows))
 
-    def misfits(self, rows: Rows) -> Mask:
-        """Which of these nodes the filters turn down, with or without the rivals."""
-        misfits = self._filters.misfits(rows)
+    def infeasible(self, rows: Rows) -> Mask:
+        """Return a mask of the rows that the filters reject, with or without the nominated pods."""
+        misfits = self._filters.infeasible(rows)
         contested = np.flatnonzero(self._contested[rows])
         if len(contested):
             self._move(1)
-            misfits[contested] |= self._filters.misfits(rows[contested])
+            misfits[contested] |= self._filters.infeasible(rows[contested])
             self._move(-1)
         return misfits
 

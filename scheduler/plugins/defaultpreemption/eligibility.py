@@ -1,4 +1,4 @@
-"""Whether a pod may preempt others at all, and whom (default_preemption.go, PodEligibleToPreemptOthers)."""
+"""Decides whether a pod may preempt, and which pods (default_preemption.go, PodEligibleToPreemptOthers)."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ VICTIM_TERMINATING: Final = "not eligible due to a terminating pod on the nomina
 
 
 def why_not_eligible(cycle: Cycle, rejections: Rejections) -> str:
-    """Why a pod must not preempt (now), or ""."""
+    """Return why the pod may not preempt now, or "" if it may."""
     pod, state = cycle.pod, cycle.state
     if pod.preemption_policy == "Never":
         return NEVER
     row = state.nodes.rows.get(pod.nominated_node_name)
     if row is None:
         return ""
-    # Where the node is out of the question by now, others may be tried although victims are leaving.
+    # If the nominated node has become unresolvable, the pod may preempt elsewhere while its victims terminate.
     status = rejections.status_of(row) if rejections.evaluated[row] else rejections.absent
     if status is not None and status.code is Code.UNSCHEDULABLE_AND_UNRESOLVABLE:
         return ""
@@ -32,6 +32,6 @@ def why_not_eligible(cycle: Cycle, rejections: Rejections) -> str:
 
 
 def possible_victims(cycle: Cycle, row: int) -> list[PodInfo]:
-    """The pods of a node whose priority is below that of the pod to be placed."""
+    """Return the pods of a node whose priority is below that of the pod to be placed."""
     priority, state = cycle.pod.priority, cycle.state
     return [other for other in state.pods.on_node(state.nodes.name(row)) if other.priority < priority]

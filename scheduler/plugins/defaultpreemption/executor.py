@@ -1,4 +1,4 @@
-"""Evicting the victims, beside scheduling (pkg/scheduler/framework/preemption/executor.go)."""
+"""Evicts victims in the background (pkg/scheduler/framework/preemption/executor.go)."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from scheduler.api.objects import PodCondition
 from scheduler.framework import names
-from scheduler.framework.together import together
+from scheduler.framework.gather import gather_errors
 from scheduler.metrics import labels
 from scheduler.plugins.defaultpreemption import messages
 
@@ -24,28 +24,28 @@ log = logging.getLogger(__name__)
 
 
 class Executor:
-    """Evicts, and knows for whom it is doing so.
+    """Evicts victims and tracks the preemptors whose evictions are in flight.
 
-    With `asynchronous` (gate SchedulerAsyncPreemption) the preemptor is held back meanwhile, and the last victim goes
-    only after all others: so the event of its deletion finds the pod free to go. No victim goes before the preemptor's
-    nomination and the end of lesser ones are written, as kube-scheduler sends those first, and waits for them.
+    With `asynchronous` (the SchedulerAsyncPreemption gate), the preemptor is gated meanwhile. The last victim is
+    deleted after all others, so that the preemptor is ungated when that deletion event arrives. As in kube-scheduler,
+    no victim is deleted until the preemptor's nomination is written and lower-priority nominations are cleared.
 
-    kube-scheduler lets the preemptor go as soon as the last deletion is answered. It is held here until that is seen in
-    the state as well: tried in between, woken by something else, it would find its node full and evict others.
+    kube-scheduler ungates the preemptor when the last delete request returns. Berth waits until the cache shows the
+    deletion too: if another event triggered a retry in between, the pod would find its node full and evict more pods.
     """
 
     def __init__(self, handle: Handle, *, asynchronous: bool) -> None:
         self._handle = handle
         self._asynchronous = asynchronous
         self._preempting: set[str] = set()
-        """The uids of the preemptors, each until its last victim is seen to go."""
+        """The UIDs of the preemptors whose last victim's deletion has not been observed yet."""
         self._last: dict[str, PodInfo] = {}
-        """The last victim of those of them where it is that one's turn."""
+        """Preemptor UID -> last victim, once that victim's eviction has started."""
 
     def start(self, preemptor: PodInfo, eviction: Eviction) -> None:
-        """Begin to evict."""
+        """Start evicting the victims."""
         self._handle.metrics.preemption_victims.labels().observe(len(eviction.victims))
-        # Those that are leaving already need no second call.
+        # Terminating pods need no second request.
         victims = [pod for pod in eviction.victims if not pod.terminating]
         if not self._asynchronous:
             self._handle.spawn(self._all_at_once(preemptor, eviction.node, victims))
@@ -56,12 +56,12 @@ class Executor:
             self._handle.spawn(self._last_one_last(preemptor, eviction.node, victims))
 
     def holds(self, uid: str) -> bool:
-        """Whether a pod must wait until its victims have been told to go."""
+        """Return whether the pod is gated until its victims are deleted."""
         last = self._last.get(uid)
         return uid in self._preempting and (last is None or self._is_there(last))
 
     def held(self) -> AbstractSet[str]:
-        """The uids of all pods that must wait; not to be changed."""
+        """Return the UIDs of all gated preemptors. The caller must not modify the set."""
         self._forget_done()
         return self._preempting
 
@@ -70,7 +70,7 @@ class Executor:
         return now is not None and not now.terminating
 
     def _forget_done(self) -> None:
-        """Forget the preemptors whose last victim is gone, also those that are gone themselves."""
+        """Forget the preemptors whose last victim is gone, including preemptors that were deleted."""
         for uid, last in list(self._last.items()):
             if not self._is_there(last):
                 self._forget(uid)
@@ -80,10 +80,10 @@ class Executor:
         self._last.pop(uid, None)
 
     def lesser_nominations(self, preemptor: PodInfo, node: str) -> list[PodInfo]:
-        """The pods nominated to a node that matter less than the preemptor (getLowerPriorityNominatedPods)."""
+        """Return the lower-priority pods that are nominated to the node (getLowerPriorityNominatedPods)."""
         return [pod for pod in self._handle.state.nominations.on_node(node) if pod.priority < preemptor.priority]
 
-    # work
+    # background tasks
 
     async def _last_one_last(self, preemptor: PodInfo, node: str, victims: Sequence[PodInfo]) -> None:
         failed = in_memory = registered = False
@@ -96,12 +96,12 @@ class Executor:
                 registered = True
                 in_memory = await self._preempt(preemptor, node, last)
         except Exception:
-            # Whatever it was, the preemptor must not be held back for ever: it is let go below, and tried again.
+            # No error may leave the preemptor gated forever: it is ungated below and retried.
             failed = True
             log.exception("Preemption for pod %s on node %s failed", preemptor.key, node)
         finally:
             if failed or in_memory or not registered:
-                # No deletion will be heard of that might let the pod go. It may have been forgotten by now.
+                # No deletion event will ungate the pod. It may have been forgotten already.
                 self._forget(preemptor.uid)
         if failed or in_memory:
             self._handle.activate([preemptor.key])
@@ -115,18 +115,18 @@ class Executor:
             await self._clear_nominations(preemptor, node)
 
     async def _preempt_all(self, preemptor: PodInfo, node: str, victims: Sequence[PodInfo]) -> bool:
-        """Evict pods at the same time; whether any of it failed."""
+        """Evict pods concurrently; return whether any eviction failed."""
 
         async def preempt(victim: PodInfo) -> None:
             await self._preempt(preemptor, node, victim)
 
-        problems = await together(preempt(victim) for victim in victims)
+        problems = await gather_errors(preempt(victim) for victim in victims)
         for problem in problems:
             log.error("Preemption for pod %s on node %s: %s", preemptor.key, node, problem)
         return bool(problems)
 
     async def _clear_nominations(self, preemptor: PodInfo, node: str) -> None:
-        """Let pods look elsewhere that may not fit on the node any more; what this changes is heard of as an update."""
+        """Clear lower-priority nominations to the node. The changes reach the cache as pod updates."""
         evictor = self._handle.evictor
         assert evictor is not None
         lesser = [pod for pod in self.lesser_nominations(preemptor, node) if pod.nominated_node_name]
@@ -136,7 +136,7 @@ class Executor:
             await evictor.status_written(pod.uid)
 
     async def _preempt(self, preemptor: PodInfo, node: str, victim: PodInfo) -> bool:
-        """Evict one pod; whether that took no more than a word to the scheduler's own binding cycle."""
+        """Evict one pod; return whether it was only rejected in its binding cycle, without a deletion."""
         in_memory = self._handle.turn_down(victim.uid, names.DEFAULT_PREEMPTION)
         if not in_memory and not await self._delete(preemptor, victim):
             log.info("Victim %s of pod %s is gone already", victim.key, preemptor.key)
@@ -154,7 +154,7 @@ class Executor:
         return in_memory
 
     async def _delete(self, preemptor: PodInfo, victim: PodInfo) -> bool:
-        """Say why, then delete; False if the pod is gone."""
+        """Set the DisruptionTarget condition, then delete the pod. Return False if it is already gone."""
         evictor = self._handle.evictor
         assert evictor is not None
         condition = PodCondition(
@@ -166,7 +166,7 @@ class Executor:
             last_transition_time=datetime.now(tz=UTC).strftime("%Y-%m-%dT%H:%M:%SZ"),
         )
         name = (victim.namespace, victim.name, victim.uid)
-        # One that was told before, when its deletion failed, is not told again.
+        # A victim whose earlier deletion failed has the condition already.
         told = victim.preempted or await evictor.set_pod_condition(*name, condition, present=victim.condition_types)
         if self._asynchronous:
             await evictor.status_written(preemptor.uid)

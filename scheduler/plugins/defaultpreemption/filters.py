@@ -1,4 +1,4 @@
-"""The filters as a dry run asks them: those whose verdict no eviction changes are not asked again."""
+"""Runs filters for a preemption dry run, reusing the results that no eviction can change."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ import numpy as np
 import numpy.typing as npt
 
 from scheduler.cache.nodes import NodeView
-from scheduler.framework.by_columns import Bearing, bearing, by_amounts_only
 from scheduler.framework.codes import codes_in
-from scheduler.framework.filtering import code_of_row
+from scheduler.framework.runtime.batch_filter import PodDependence, by_amounts_only, pod_dependence
+from scheduler.framework.runtime.filtering import code_of_row
 from scheduler.framework.status import Status, error
 
 if TYPE_CHECKING:
@@ -26,27 +26,27 @@ Mask = npt.NDArray[np.bool_]
 
 
 class DryRunFilters:
-    """The filters of a cycle that found no node.
+    """The filters of a cycle that found no feasible node.
 
-    `columns_only` says that those which evictions may change read nothing but amounts of the node's own row.
+    `columns_only` is true if every filter that evictions can affect reads only resource amounts in the node's own row.
     """
 
     def __init__(self, cycle: Cycle, rejections: Rejections) -> None:
         self._cycle = cycle
         known = {plugin.name: codes for plugin, codes in rejections.verdicts}
-        # If PreFilter turned the pod down, nothing was filtered, and there is nothing to go by.
+        # If PreFilter rejected the pod, no filter ran, so there are no results to reuse.
         filtered = not rejections.pre_filter_message
         self._steps: list[tuple[FilterPlugin, bool, Codes | None]] = []
         self._open: list[FilterPlugin] = []
         self.columns_only = filtered and by_amounts_only(cycle.filters)
         for plugin in cycle.filters:
-            settled = filtered and bearing(plugin) is Bearing.NONE
+            settled = filtered and pod_dependence(plugin) is PodDependence.NONE
             self._steps.append((plugin, settled, known.get(plugin.name)))
             if not settled:
                 self._open.append(plugin)
 
     def verdict(self, row: int) -> Status | None:
-        """The first refusal of one node as the state is now, None if the pod fits."""
+        """Return the node's first rejection in the current state, or None if the pod fits."""
         for plugin, settled, known in self._steps:
             if settled:
                 code = 0 if known is None else int(known[row])
@@ -57,7 +57,7 @@ class DryRunFilters:
         return None
 
     def verdicts(self, rows: Rows) -> Iterator[tuple[Status, Rows]]:
-        """(refusal, positions in `rows`) for each way in which nodes are turned down as the columns are now."""
+        """Yield (rejection, positions in `rows`) for each distinct rejection, given the current columns."""
         view = NodeView(self._cycle.state.nodes, rows)
         left = np.ones(len(rows), np.bool_)
         for plugin, settled, known in self._steps:
@@ -73,9 +73,9 @@ class DryRunFilters:
                 yield self._status(plugin, code), hit[found == code]
             left[hit] = False
 
-    def misfits(self, rows: Rows) -> Mask:
-        """Which of these nodes the open filters turn down, as the columns are now; all others let them pass."""
-        if len(rows) == 1:  # as where one node has changed since the last attempt
+    def infeasible(self, rows: Rows) -> Mask:
+        """Return a mask of the rows rejected by filters that evictions affect. The rows must pass all other filters."""
+        if len(rows) == 1:  # typically, one node changed since the last attempt
             return np.array([any(code_of_row(plugin, self._cycle, rows.item()) for plugin in self._open)])
         view = NodeView(self._cycle.state.nodes, rows)
         bad = np.zeros(len(rows), np.bool_)

@@ -1,4 +1,4 @@
-"""What the plugin says, in kube-scheduler's words."""
+"""The messages of DefaultPreemption, identical to kube-scheduler's."""
 
 from __future__ import annotations
 
@@ -21,19 +21,19 @@ CONDITION_REASON: Final = "PreemptionByScheduler"
 
 
 def prefixed(message: str) -> str:
-    """A message as it appears behind the reasons of the misfit (default_preemption.go, PostFilter)."""
+    """Return a message as it is appended to the fit error (default_preemption.go, PostFilter)."""
     return f"preemption: {message}"
 
 
 def found(node: str, victims: int) -> str:
-    """Room can be made (preemption.go, Preempt)."""
+    """Return the message for a successful preemption (preemption.go, Preempt)."""
     return f"found a potential placement for pod on node {node}, preempting {victims} victims"
 
 
 def nothing_helps(nodes: int, tried: Mapping[Status, int]) -> str:
-    """No node can be made to fit: why, with the number of nodes for each reason.
+    """Return the message for a failed preemption, with the number of nodes for each reason.
 
-    `tried` counts the nodes by what came of trying; all others were beyond help from the start (FitError.Error in
+    `tried` counts the nodes by dry-run status. All other nodes were unresolvable (FitError.Error in
     pkg/scheduler/framework/types.go).
     """
     reasons: Counter[str] = Counter()
@@ -46,16 +46,16 @@ def nothing_helps(nodes: int, tried: Mapping[Status, int]) -> str:
 
 
 def no_victim_needed(node: str) -> str:
-    """The pod fits although all pods are back (DryRunPreemption)."""
+    """Return the error for a pod that fits even with every victim reprieved (DryRunPreemption)."""
     return f'expected at least one victim pod on node "{node}"'
 
 
 def event_note(preemptor_uid: str, node: str, *, in_memory: bool) -> str:
-    """The note of a victim's event (executor.go)."""
+    """Return the note of a victim's event (executor.go)."""
     note = f"Preempted by pod {preemptor_uid} on node {node}"
     return f"{note} (in kube-scheduler memory)." if in_memory else note
 
 
 def condition_message(scheduler_name: str) -> str:
-    """The message of a victim's condition (executor.go)."""
+    """Return the message of a victim's condition (executor.go)."""
     return f"{scheduler_name}: preempting to accommodate a higher priority pod"

@@ -1,4 +1,4 @@
-"""Each node's possible victims in their order, kept until something about them changes."""
+"""Caches each node's potential victims in reprieve order."""
 
 from __future__ import annotations
 
@@ -24,18 +24,19 @@ if TYPE_CHECKING:
 Rows = npt.NDArray[np.intp]
 
 _PRIORITIES: Final = 8
-"""Priorities of preemptors for which orders are kept."""
+"""The number of preemptor priorities whose orders are cached."""
 _SHAPES: Final = 8
-"""Shapes of preemptors of one priority for which outcomes are kept; some 0.4 MB each at 5,000 nodes."""
+"""The number of preemptor shapes per priority whose outcomes are cached; about 0.4 MB each at 5,000 nodes."""
 _MOST_USAGES: Final = 1024
 
 
 class Orders:
-    """The orders for preemptors of one priority, where they are up to date.
+    """The cached reprieve orders for preemptors of one priority.
 
-    `by_row` has None for nodes without a possible victim; `taken` is intp[rows, places]: the index in `usages` of what
-    the pod at each place takes, NOBODY beyond the last one. `made` says which order of a row it is: the number goes up
-    with each. `outcomes` are those of the dry runs by these orders.
+    - `by_row`: each node's order, or None if it has no potential victim.
+    - `taken`: intp[rows, positions], each pod's index in `usages`, padded with NOBODY.
+    - `made`: the version of each row's order, incremented when it is replaced.
+    - `outcomes`: the results of the dry runs that used these orders.
     """
 
     def __init__(self, size: int) -> None:
@@ -62,7 +63,7 @@ class Orders:
         self.taken[row, : len(line)] = line
 
     def outcomes_of(self, cycle: Cycle) -> Outcomes:
-        """What is known of dry runs for pods like this one."""
+        """Return the cached dry-run outcomes for the pod's shape."""
         key = key_of(cycle)
         known = self.outcomes.get(key)
         if known is None:
@@ -82,7 +83,7 @@ class Orders:
 
 
 class KnownOrders:
-    """The orders of the nodes of one cluster, made when they are asked for.
+    """The reprieve orders of a cluster's nodes, computed on demand.
 
     One attempt tries a tenth of the nodes or more, and few of them have changed since the attempt before.
     """
@@ -90,13 +91,13 @@ class KnownOrders:
     def __init__(self, state: ClusterState) -> None:
         self.state = state
         self._touched: set[str] | None = None
-        """The nodes whose pods have changed since they were looked at; None as long as there was no preemption."""
+        """The nodes whose pods changed since the last refresh; None until the first preemption."""
         self._nodes_version = -1
         self._budgets: Budgets | None = None
         self._by_priority: OrderedDict[int, Orders] = OrderedDict()
 
     def of(self, cycle: Cycle, rows: Rows, budgets: Budgets, now: float) -> Orders:
-        """The orders, up to date in these rows. `now` must not go back."""
+        """Return the orders, refreshed for `rows`. `now` must never decrease."""
         self._catch_up(budgets)
         priority = cycle.pod.priority
         orders = self._by_priority.get(priority)
@@ -109,7 +110,7 @@ class KnownOrders:
         for row in rows[orders.stale[rows]].tolist():
             possible = self._possible(row, priority)
             orders.set(row, Order(possible, budgets, now) if possible else None)
-            # Pods without a start count as started now, so that their place among the others may depend on the time.
+            # A pod without a start time counts as started now, so its position may depend on the time.
             orders.stale[row] = any(pod.start_time is not None and pod.start_time >= now for pod in possible)
         return orders
 

@@ -1,4 +1,4 @@
-"""The plugin: its extension points (pkg/scheduler/framework/plugins/defaultpreemption/default_preemption.go)."""
+"""The DefaultPreemption plugin (pkg/scheduler/framework/plugins/defaultpreemption/default_preemption.go)."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Final
 import numpy as np
 import numpy.typing as npt
 
+from scheduler.api.kinds import built_in
 from scheduler.api.validation import aggregate
 from scheduler.config.args.default_preemption import DefaultPreemptionArgs
 from scheduler.framework import names
@@ -16,13 +17,14 @@ from scheduler.framework.events import ActionType, EventHint, EventResource, Que
 from scheduler.framework.interface import EnqueueExtensions, PostFilterPlugin, PostFilterResult, PreEnqueuePlugin
 from scheduler.framework.status import Code, PluginError, Status, unresolvable, unschedulable
 from scheduler.plugins.defaultpreemption import messages
+from scheduler.plugins.defaultpreemption.backoff import BACKING_OFF, PreemptionBackoff
 from scheduler.plugins.defaultpreemption.budgets import BudgetSource
 from scheduler.plugins.defaultpreemption.candidates import DryRun, candidates_wanted
 from scheduler.plugins.defaultpreemption.choice import best, cost_of
 from scheduler.plugins.defaultpreemption.eligibility import why_not_eligible
 from scheduler.plugins.defaultpreemption.executor import Executor
 from scheduler.plugins.defaultpreemption.orders import KnownOrders
-from scheduler.plugins.defaultpreemption.rehearsal import Rehearsal
+from scheduler.plugins.defaultpreemption.preview import PreemptionPreview
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -42,9 +44,12 @@ _HELD: Final = unresolvable(messages.WAITING)
 
 
 class DefaultPreemption(PostFilterPlugin, PreEnqueuePlugin, EnqueueExtensions):
-    """Makes room for a pod by evicting pods of lower priority, as few and as unimportant ones as it can."""
+    """Makes room for a pod by evicting the fewest and least important pods of lower priority."""
 
     name = names.DEFAULT_PREEMPTION
+    watches = built_in("PodDisruptionBudget")
+    writes = (built_in("Pod")[0].allow("delete"), built_in("Pod")[0].allow("patch", subresource="status"))
+    explainer_path = "scheduler.plugins.defaultpreemption.explain:DefaultPreemptionExplainer"
     hints_see_labels = False
 
     def __init__(self, args: DefaultPreemptionArgs, handle: Handle) -> None:
@@ -55,16 +60,18 @@ class DefaultPreemption(PostFilterPlugin, PreEnqueuePlugin, EnqueueExtensions):
         self._orders = KnownOrders(handle.state)
         self._asynchronous = handle.feature_enabled(_GATE)
         self._executor = Executor(handle, asynchronous=self._asynchronous)
+        self._backoff = PreemptionBackoff(handle)
 
     def take_over(self, former: Plugin) -> None:
-        """Evictions that are under way go on to hold their pods back."""
+        """Keep the evictions in flight and the pauses of the instance that this one replaces."""
         if isinstance(former, DefaultPreemption):
             self._executor = former._executor
+            self._backoff = former._backoff
 
-    # making room
+    # preemption
 
     def post_filter(self, cycle: Cycle) -> PostFilterResult:
-        """Success with a node in prospect once its victims are being evicted; else Unschedulable, and why."""
+        """Start evictions and return Success with the nominated node, or return Unschedulable with the reason."""
         rejections = cycle.rejections
         if rejections is None:
             raise PluginError("preemption is for pods that fit nowhere, and this one was not filtered")
@@ -81,6 +88,10 @@ class DefaultPreemption(PostFilterPlugin, PreEnqueuePlugin, EnqueueExtensions):
         rows = rejections.rows_with(Code.UNSCHEDULABLE)
         offset = self._random.randrange(len(rows)) if len(rows) else 0
         dry_run = self._dry_run(cycle, rejections, np.concatenate((rows[offset:], rows[:offset])), now)
+        if dry_run.candidates and self._backoff.applies_to(cycle.pod):
+            self._backoff.pause(cycle.pod)
+            # Clear the nomination: the pod is not waiting for that node, and must not keep other pods off it.
+            return PostFilterResult(unschedulable(messages.prefixed(BACKING_OFF)), nominated_node="")
         if dry_run.candidates:
             return self._choose(cycle, dry_run.candidates, now)
         if dry_run.errors:
@@ -93,17 +104,20 @@ class DefaultPreemption(PostFilterPlugin, PreEnqueuePlugin, EnqueueExtensions):
         dry_run.run(rows, candidates_wanted(self._args, len(rows)))
         return dry_run
 
-    def rehearse(self, cycle: Cycle, rejections: Rejections) -> Rehearsal:
-        """What `post_filter` would come to: nothing is begun, drawn, counted or nominated by it, no extender is asked.
+    def preview(self, cycle: Cycle, rejections: Rejections) -> PreemptionPreview:
+        """Predict the result of `post_filter` without side effects.
 
-        An attempt begins at a node that it draws, this at the first one.
+        No eviction, nomination, metric, random number or extender is involved. The search starts at the first node,
+        whereas a real attempt starts at a random one.
         """
         why_not = why_not_eligible(cycle, rejections)
         if why_not:
-            return Rehearsal(message=messages.prefixed(why_not), ineligible=why_not)
+            return PreemptionPreview(message=messages.prefixed(why_not), ineligible=why_not)
         now = time.time()
         rows = rejections.rows_with(Code.UNSCHEDULABLE)
         dry_run = self._dry_run(cycle, rejections, rows, now)
+        if dry_run.candidates and self._backoff.applies_to(cycle.pod):
+            return PreemptionPreview(message=messages.prefixed(BACKING_OFF), ineligible=BACKING_OFF)
         costs = [(cost_of(candidate, now), candidate) for candidate in dry_run.candidates]
         costs.sort(key=lambda one: (one[0], one[1].node))
         if costs:
@@ -114,7 +128,7 @@ class DefaultPreemption(PostFilterPlugin, PreEnqueuePlugin, EnqueueExtensions):
             text = messages.nothing_helps(len(cycle.state.nodes), dry_run.tried)
         nodes = [candidate.node for _, candidate in costs]
         lesser = {node: self._executor.lesser_nominations(cycle.pod, node) for node in nodes}
-        return Rehearsal(
+        return PreemptionPreview(
             message=messages.prefixed(text),
             might_help=len(rows),
             tried=dry_run.helped + sum(dry_run.tried.values()),
@@ -128,37 +142,38 @@ class DefaultPreemption(PostFilterPlugin, PreEnqueuePlugin, EnqueueExtensions):
         if cycle.extenders:
             try:
                 candidates = cycle.extenders.preempt(candidates, partial(_pods_on, cycle.state))
-            except Exception as problem:
-                raise PluginError(messages.prefixed(str(problem))) from problem
+            except Exception as exc:
+                raise PluginError(messages.prefixed(str(exc))) from exc
         if not candidates:
             return PostFilterResult(unschedulable(messages.prefixed(messages.NO_CANDIDATE)))
         pod, ties = cycle.pod, best(candidates, now)
         chosen = ties[self._random.randrange(len(ties))] if len(ties) > 1 else ties[0]
         cleared = self._executor.lesser_nominations(pod, chosen.node)
+        self._backoff.record(pod, chosen)
         self._executor.start(pod, chosen)
         text = messages.prefixed(messages.found(chosen.node, len(chosen.victims)))
         return PostFilterResult(
             Status(Code.SUCCESS, (text,)), chosen.node, chosen.victims, tuple(candidates), tuple(ties), tuple(cleared)
         )
 
-    # holding the pod back
+    # gating
 
     def pre_enqueue(self, pod: PodInfo) -> Status | None:
-        """A pod waits until its victims have been told to go."""
+        """Gate a preemptor until its victims are deleted."""
         return _HELD if self._executor.holds(pod.uid) else None
 
-    def let_go(self, held: AbstractSet[str]) -> AbstractSet[str]:
-        """Many wait for their victims, and each deletion of one is the occasion to ask for all of them."""
+    def ungated_pods(self, held: AbstractSet[str]) -> AbstractSet[str]:
+        """Return the UIDs in `held` that are no longer gated, so that a deletion need not recheck every preemptor."""
         return held - self._executor.held()
 
     def events_to_register(self) -> Sequence[EventHint]:
-        """Deletions of assigned pods, which may end the wait; none where no pod is ever held back."""
+        """Register for deletions of assigned pods, which may ungate a preemptor, if preemption is asynchronous."""
         if not self._asynchronous:
             return []
         return [EventHint(EventResource.ASSIGNED_POD, ActionType.DELETE, self.after_pod_deletion)]
 
     def after_pod_deletion(self, pod: PodInfo, old: PodInfo, new: PodInfo | None) -> QueueingHint:
-        """It is for the plugins that turned the pod down to say whether this helps."""
+        """Always skip: the plugins that rejected the pod decide whether to requeue it."""
         del pod, old, new
         return QueueingHint.SKIP
 
@@ -168,5 +183,5 @@ def _pods_on(state: ClusterState, node: str) -> list[PodInfo] | None:
 
 
 def make(args: Any, handle: Handle) -> DefaultPreemption:
-    """The plugin with its arguments; None means the defaults."""
+    """Create the plugin. If `args` is None, use the defaults."""
     return DefaultPreemption(args if args is not None else DefaultPreemptionArgs(), handle)

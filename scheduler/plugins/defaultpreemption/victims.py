@@ -1,4 +1,4 @@
-"""The victims on one node: all pods that matter less go, and come back one by one as long as the pod still fits.
+"""Selects victims on one node: removes all lower-priority pods, then reprieves each one if the preemptor still fits.
 
 Source: pkg/scheduler/framework/plugins/defaultpreemption/default_preemption.go, SelectVictimsOnNode.
 """
@@ -9,11 +9,11 @@ from functools import partial
 from itertools import compress
 from typing import TYPE_CHECKING, Final
 
-from scheduler.framework.filtering import nominated_rivals, try_row
+from scheduler.framework.importance import by_importance, ranked
 from scheduler.framework.interface import Eviction
+from scheduler.framework.runtime.filtering import competing_nominations, try_row
 from scheduler.framework.status import Status, error, unresolvable
 from scheduler.plugins.defaultpreemption import messages
-from scheduler.plugins.defaultpreemption.choice import by_importance, ranked
 from scheduler.plugins.defaultpreemption.eligibility import possible_victims
 
 if TYPE_CHECKING:
@@ -28,10 +28,7 @@ NO_VICTIMS: Final = unresolvable(messages.NO_VICTIMS)
 
 
 class Order:
-    """A node's possible victims in the order in which they are put back, those that break budgets first.
-
-    `violating` is how many of `pods` are of that kind.
-    """
+    """A node's potential victims in reprieve order. The first `violating` of `pods` violate a budget."""
 
     __slots__ = ("_evictions", "_ranked", "pods", "violating")
 
@@ -51,7 +48,7 @@ class Order:
         self.pods = [one.pod for one in pods]
 
     def eviction(self, node: str, victims: Sequence[bool]) -> Eviction | Status:
-        """What comes of it if those pods could not be put back of which this is true, place by place."""
+        """Return the eviction of the pods flagged in `victims`, or an error if none is flagged."""
         places = tuple(victims)
         known = self._evictions.get(places)
         if known is None:
@@ -68,12 +65,12 @@ class Order:
 
 
 def select_victims(cycle: Cycle, filters: DryRunFilters, row: int, budgets: Budgets, now: float) -> Eviction | Status:
-    """Whom to evict from a node, or why that does not help. The state is as before afterwards."""
+    """Return the eviction that makes the pod fit on the node, or the rejection. The state is left unchanged."""
     possible = possible_victims(cycle, row)
     if not possible:
         return NO_VICTIMS
     node = cycle.state.nodes.name(row)
-    rivals = nominated_rivals(cycle, node)
+    rivals = competing_nominations(cycle, node)
     verdict = partial(filters.verdict, row)
     with cycle.state.what_if() as trial:
         for pod in possible:

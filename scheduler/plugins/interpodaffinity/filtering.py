@@ -1,4 +1,4 @@
-"""Which nodes are near enough to, and far enough from, other pods (interpodaffinity/filtering.go)."""
+"""Filters nodes by required pod affinity and anti-affinity (interpodaffinity/filtering.go)."""
 
 from __future__ import annotations
 
@@ -25,15 +25,15 @@ Codes = npt.NDArray[np.uint8]
 Mask = npt.NDArray[np.bool_]
 
 NO_AFFINITY: Final = 1
-"""No pod that the pod wants to be near to is in the node's domains."""
+"""No pod in the node's domains matches the incoming pod's affinity."""
 OWN_ANTI_AFFINITY: Final = 2
-"""A pod that the pod keeps away from is in a domain of the node."""
+"""A pod in one of the node's domains matches the incoming pod's anti-affinity."""
 EXISTING_ANTI_AFFINITY: Final = 3
-"""A pod that keeps away from the pod is in a domain of the node."""
+"""The incoming pod matches the anti-affinity of a pod in one of the node's domains."""
 
 
 def affinity_codes(own: OwnTerms, state: ClusterState, label_class: LabelClass, nodes: NodeView) -> Codes | None:
-    """uint8, one a row of the view: 0, or the code of the first rule that the node breaks; None if all fit."""
+    """Return a uint8 per node: 0, or the code of the first violated rule. None means that all nodes fit."""
     broken = (
         (EXISTING_ANTI_AFFINITY, _occupied(existing_anti_affinity(state, label_class), nodes)),
         (OWN_ANTI_AFFINITY, _occupied(own.anti_affinity, nodes)),
@@ -44,14 +44,14 @@ def affinity_codes(own: OwnTerms, state: ClusterState, label_class: LabelClass, 
         if mask is None:
             continue
         if codes is None:
-            codes = mask.view(np.uint8) * np.uint8(code)  # several times as quick as an assignment under a mask
+            codes = mask.view(np.uint8) * np.uint8(code)  # several times faster than a masked assignment
         else:
             np.copyto(codes, code, where=mask)
     return codes
 
 
 def existing_anti_affinity(state: ClusterState, label_class: LabelClass) -> list[DomainTally]:
-    """Tallies of the pods whose anti-affinity keeps pods of a label class away."""
+    """Return tallies of the existing pods whose required anti-affinity matches the label class."""
     counters = state.counters
     return [
         counters.tally(held.counter, held.term.topology_key)
@@ -60,13 +60,16 @@ def existing_anti_affinity(state: ClusterState, label_class: LabelClass) -> list
 
 
 def any_keeps_hostname_free(state: ClusterState) -> bool:
-    """Whether any assigned pod has a required anti-affinity term by hostname, whomever it is against."""
+    """Return whether any assigned pod has a required anti-affinity term on the hostname key."""
     held_terms = state.counters.held[REQUIRED_ANTI].values()
     return any(held.counter.total and held.term.topology_key == HOSTNAME_LABEL for held in held_terms)
 
 
 def _occupied(tallies: Iterable[DomainTally], nodes: NodeView) -> Mask | None:
-    """Which nodes are in a domain with a counted pod; None if none is. Nodes without the label are in no domain."""
+    """Return a mask of the nodes whose domain has a counted pod, or None if none has.
+
+    Unlabelled nodes have no domain.
+    """
     occupied: Mask | None = None
     for column, totals in add_up(((tally, 1) for tally in tallies), nodes.table.size).items():
         here = (totals > 0)[column.ids[nodes.rows]]
@@ -75,7 +78,7 @@ def _occupied(tallies: Iterable[DomainTally], nodes: NodeView) -> Mask | None:
 
 
 def _far(own: OwnTerms, nodes: NodeView) -> Mask:
-    """Which nodes lack a topology key, or a matching pod in the domain of one.
+    """Return a mask of the nodes that lack a topology key, or have no matching pod in that key's domain.
 
     If no domain at all has such a pod, a pod that matches its own terms may be the first (satisfiesSelfAffinityCheck).
     """

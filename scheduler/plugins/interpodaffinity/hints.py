@@ -1,4 +1,4 @@
-"""Which events may help a pod that an affinity rule keeps off (interpodaffinity/plugin.go, EventsToRegister).
+"""Queueing hints for InterPodAffinity (interpodaffinity/plugin.go, EventsToRegister).
 
 Namespace selectors are not resolved here: as in kube-scheduler, they look at an empty set of labels.
 """
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 def after_assigned_pod(pod: PodInfo, old: PodInfo | None, new: PodInfo | None) -> QueueingHint:
-    """A wanted pod came, an unwanted one (or one that doesn't want this pod) went, or labels changed to that effect."""
+    """Requeue if an addition, deletion or label change satisfies affinity or ends an anti-affinity conflict."""
     if any(other is not None and not (other.node_name or other.nominated_node_name) for other in (old, new)):
         return QueueingHint.SKIP
     if pod.shape.error:
@@ -30,7 +30,7 @@ def after_assigned_pod(pod: PodInfo, old: PodInfo | None, new: PodInfo | None) -
 
 
 def after_node(pod: PodInfo, old: Node | None, new: Node) -> QueueingHint:
-    """A node came that may do, or changed its domain for some term."""
+    """Requeue if a new node may satisfy the terms, or a node changed its domain for some term."""
     if pod.shape.error:
         return QueueingHint.QUEUE
     terms = pod.shape.terms

@@ -1,4 +1,4 @@
-"""The plugin: its extension points (pkg/scheduler/framework/plugins/interpodaffinity/plugin.go)."""
+"""The InterPodAffinity plugin (pkg/scheduler/framework/plugins/interpodaffinity/plugin.go)."""
 
 from __future__ import annotations
 
@@ -55,16 +55,17 @@ _STATUSES: Final = {
 
 
 class _Compiled(msgspec.Struct, frozen=True):
-    """What is kept on a shape: the counted terms, as of some version of the namespaces."""
+    """A shape's cached term tallies, valid for one version of the namespaces."""
 
     version: int
     terms: OwnTerms
 
 
 class InterPodAffinity(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugin, EnqueueExtensions):
-    """Keeps pods near to, or away from, other pods, by their own terms and by those of the others."""
+    """Applies the affinity and anti-affinity terms of the incoming pod and of existing pods."""
 
     name = names.INTER_POD_AFFINITY
+    explainer_path = "scheduler.plugins.interpodaffinity.explain:InterPodAffinityExplainer"
     sees_labels = False
     per_cycle = True
     normalizes = True
@@ -79,7 +80,7 @@ class InterPodAffinity(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugi
     # filter
 
     def pre_filter(self, cycle: Cycle) -> Status | None:
-        """Skip pods without required terms that no existing pod keeps away from."""
+        """Skip pods that have no required terms and match no existing pod's anti-affinity."""
         shape = cycle.shape
         if shape.error:
             return unresolvable(f"parsing pod: {shape.error}")
@@ -92,30 +93,30 @@ class InterPodAffinity(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugi
         avoided = existing_anti_affinity(cycle.state, shape.label_class)
         if any(some(tally.sums(size)) for tally in avoided):
             return None
-        # Under the gate kube-scheduler leaves terms by hostname to Filter, which it then can not skip.
+        # With the feature gate, kube-scheduler evaluates hostname terms in Filter, so it cannot skip Filter.
         return None if self._by_hostname_later and any_keeps_hostname_free(cycle.state) else SKIP
 
     def filter(self, cycle: Cycle, nodes: NodeView) -> Codes | None:
-        """Affinity first, then the pod's own anti-affinity, then that of existing pods."""
+        """Check the pod's affinity, then its anti-affinity, then the anti-affinity of existing pods."""
         own = cycle.data.get(self.name)
         if own is None:
             return np.ones(len(nodes), np.uint8)
         return affinity_codes(own, cycle.state, cycle.shape.label_class, nodes)
 
     def status(self, cycle: Cycle, code: int) -> Status:
-        """Missing company is beyond help by preemption; unwanted company is not."""
+        """Return the status for a code. Preemption can resolve an anti-affinity conflict, but not unmet affinity."""
         if self.can_fail(cycle):
             return error(f'error reading "PreFilter{self.name}" from cycleState: not found')
         return _STATUSES[code]
 
     def can_fail(self, cycle: Cycle) -> bool:
-        """Only without what PreFilter finds."""
+        """Return True only if PreFilter did not run."""
         return self.name not in cycle.data
 
     # score
 
     def pre_score(self, cycle: Cycle, feasible: NodeView) -> Status | None:
-        """Skip if no term, own or of others, has anything to count."""
+        """Skip scoring if no term of the incoming pod or of an existing pod matches."""
         del feasible
         shape = cycle.shape
         if self._ignore_existing and not shape.terms.preferred and not shape.error:
@@ -129,7 +130,7 @@ class InterPodAffinity(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugi
         return None
 
     def score(self, cycle: Cycle, nodes: NodeView) -> Scores:
-        """The sum of the weights of what is in the node's domains."""
+        """Score each node by the summed weights of the matches in its domains."""
         scores = cycle.data.get(self._scores)
         if scores is None:
             raise PluginError(
@@ -139,19 +140,19 @@ class InterPodAffinity(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugi
         return scoring.raw_scores(scores, nodes)
 
     def normalize(self, cycle: Cycle, scores: Scores) -> Scores:
-        """Spread out between the least and the most liked node."""
+        """Scale scores to 0..100 between the lowest and the highest."""
         del cycle
         return scoring.normalized(scores)
 
     def normalizer(self, cycle: Cycle) -> Callable[[Scores], Scores]:
-        """The same in each cycle."""
+        """Return the normalization function, which is the same in every cycle."""
         del cycle
         return scoring.normalized
 
     def _own(self, shape: PodShape) -> OwnTerms:
         terms = shape.terms
         version = self._state.namespaces_version if terms is not NO_TERMS and depends_on_namespaces(shape) else 0
-        memo = shape.memo if terms else shape.common  # terms may match the pod itself, or not
+        memo = shape.shared_memo if terms else shape.common  # whether terms match the pod itself depends on its labels
         found: _Compiled | None = memo.get(self.name)
         if found is None or found.version != version:
             found = memo[self.name] = _Compiled(version, own_terms(self._state, shape))
@@ -160,10 +161,10 @@ class InterPodAffinity(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugi
     # events
 
     def events_to_register(self) -> Sequence[EventHint]:
-        """Assigned pods, the pod's own labels, and nodes."""
+        """Register for changes to assigned pods, the pod's own labels, and nodes."""
         return hints.EVENTS
 
 
 def make(args: Any, handle: Handle) -> InterPodAffinity:
-    """The plugin with its arguments; None means the defaults."""
+    """Create the plugin. If `args` is None, use the defaults."""
     return InterPodAffinity(args if args is not None else InterPodAffinityArgs(), handle)

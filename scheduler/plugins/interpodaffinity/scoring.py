@@ -1,4 +1,4 @@
-"""How much a node is liked for the pods near it (interpodaffinity/scoring.go)."""
+"""Scores nodes by pod affinity and anti-affinity (interpodaffinity/scoring.go)."""
 
 from __future__ import annotations
 
@@ -28,10 +28,10 @@ MAX_NODE_SCORE: Final = 100
 
 
 def topology_scores(own: OwnTerms, state: ClusterState, label_class: LabelClass, hard_weight: int) -> TopologyScores:
-    """The score of each domain, int64 over ids of each topology key; empty if no term matches a pod in any domain.
+    """Return int64 scores by domain id for each topology key; empty if no term matches a pod in any domain.
 
-    What counts is the pod's own preferences, those of existing pods, and the required affinity of existing pods, each
-    term of which weighs `hard_weight`.
+    Scores include the preferred terms of the incoming and existing pods, and the required affinity terms of existing
+    pods with weight `hard_weight`.
     """
     counters = state.counters
     if not own.preferred and not counters.held[PREFERRED] and not counters.held[REQUIRED]:
@@ -49,7 +49,7 @@ def topology_scores(own: OwnTerms, state: ClusterState, label_class: LabelClass,
 
 
 def raw_scores(scores: TopologyScores, nodes: NodeView) -> Int64s:
-    """int64, one a row of the view: the sum over the node's domains."""
+    """Return an int64 per node: the sum of its domains' scores."""
     total = np.zeros(len(nodes), np.int64)
     for column, by_domain in scores.items():
         total += by_domain[column.ids[nodes.rows]]
@@ -57,7 +57,7 @@ def raw_scores(scores: TopologyScores, nodes: NodeView) -> Int64s:
 
 
 def normalized(scores: Int64s) -> Int64s:
-    """int64 in 0..100, spread out between the lowest and the highest; all 0 if these are equal.
+    """Scale scores to int64 in 0..100 between the lowest and the highest; all 0 if those are equal.
 
     As in kube-scheduler the division comes first, and the product is truncated: 29 of 100 gives 28.
     """

@@ -1,4 +1,4 @@
-"""A pod's own affinity terms, and the pods that they are about, counted.
+"""Resolves a pod's own affinity terms and counts the pods that match them.
 
 Source: pkg/scheduler/framework/plugins/interpodaffinity/plugin.go, filtering.go.
 """
@@ -26,11 +26,11 @@ if TYPE_CHECKING:
     Int64s = npt.NDArray[np.int64]
 
 NO_NAMESPACE: Final[Mapping[str, str]] = NO_LABELS
-"""What a resolved term is given for the labels of a namespace: it does not need them."""
+"""The namespace labels passed to a resolved term, which does not read them."""
 
 
 class OwnTerms(NamedTuple):
-    """Tallies of the pods that a pod's own terms are about.
+    """Tallies of the pods that match a pod's own terms.
 
     - `affinity`: pods that match *all* required affinity terms at once, by each of their topology keys.
     - `self_match`: whether the pod itself is such a pod.
@@ -45,7 +45,7 @@ class OwnTerms(NamedTuple):
 
 
 def own_terms(state: ClusterState, shape: PodShape) -> OwnTerms:
-    """Count what the terms of a shape are about, with the namespaces as they are now."""
+    """Return the tallies for a shape's terms, resolved against the current namespaces."""
     counters = state.counters
 
     def resolved(terms: Iterable[PodTerm]) -> list[PodTerm]:
@@ -69,14 +69,14 @@ def own_terms(state: ClusterState, shape: PodShape) -> OwnTerms:
 
 
 def depends_on_namespaces(shape: PodShape) -> bool:
-    """Whether any own term selects namespaces by their labels."""
+    """Return whether any own term selects namespaces by their labels."""
     terms = shape.terms
     every = (*terms.required, *terms.required_anti, *(term for term, _ in terms.preferred))
     return any(term.namespace_selector is not None and not term.namespace_selector.empty for term in every)
 
 
 def resolve(term: PodTerm, namespaces: Mapping[str, Mapping[str, str]]) -> PodTerm:
-    """The term with its namespace selector replaced by the names of the namespaces that it selects.
+    """Return the term with its namespace selector replaced by the names of the namespaces that it selects.
 
     An empty selector stays, for it means all namespaces, those without an object included
     (mergeAffinityTermNamespacesIfNotEmpty).
@@ -89,7 +89,7 @@ def resolve(term: PodTerm, namespaces: Mapping[str, Mapping[str, str]]) -> PodTe
 
 
 def all_match(terms: Iterable[PodTerm], namespace: str, labels: Mapping[str, str]) -> bool:
-    """Whether there are terms and all match (podMatchesAllAffinityTerms)."""
+    """Return whether there are terms and all match (podMatchesAllAffinityTerms)."""
     found = False
     for term in terms:
         if not term.matches(namespace, NO_NAMESPACE, labels):
@@ -99,12 +99,12 @@ def all_match(terms: Iterable[PodTerm], namespace: str, labels: Mapping[str, str
 
 
 def any_matches(terms: Iterable[PodTerm], namespace: str, labels: Mapping[str, str]) -> bool:
-    """Whether any of the terms matches (podMatchesAnyAffinityTerms)."""
+    """Return whether any of the terms matches (podMatchesAnyAffinityTerms)."""
     return any(term.matches(namespace, NO_NAMESPACE, labels) for term in terms)
 
 
 def add_up(tallies: Iterable[tuple[DomainTally, int]], size: int) -> dict[LabelColumn, Int64s]:
-    """Weighted sums over ids of each topology key; only of tallies that count any pod in a domain."""
+    """Return weighted sums by domain id for each topology key, omitting tallies with no pod in any domain."""
     totals: dict[LabelColumn, Int64s] = {}
     for tally, weight in tallies:
         if not tally.counter.total:
@@ -119,7 +119,7 @@ def add_up(tallies: Iterable[tuple[DomainTally, int]], size: int) -> dict[LabelC
 
 
 def _matching(state: ClusterState, terms: tuple[PodTerm, ...]) -> MatchCounter:
-    """The counter of pods that match all of some resolved terms, whatever their topology keys."""
+    """Return the counter of pods that match all the resolved terms, ignoring topology keys."""
     rules = frozenset(msgspec.structs.replace(term, topology_key="") for term in terms)
 
     def matches(label_class: LabelClass) -> bool:

@@ -1,1 +1,1 @@
-"""NodeResourcesFit and NodeResourcesBalancedAllocation: room on the nodes, and how it is best used."""
+"""NodeResourcesFit and NodeResourcesBalancedAllocation: filter and score nodes by resource requests."""

@@ -1,4 +1,4 @@
-"""NodeResourcesBalancedAllocation: prefer nodes whose resources the pod brings closer to being used alike."""
+"""NodeResourcesBalancedAllocation: prefer nodes where the pod makes resource utilization more even."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from scheduler.framework import names
 from scheduler.framework.arithmetic import MAX_NODE_SCORE, every
 from scheduler.framework.interface import PreScorePlugin, ScorePlugin
 from scheduler.framework.status import SKIP, Status
-from scheduler.plugins.noderesources.resource_allocation import ScoredResources
+from scheduler.plugins.noderesources.resource_allocation import ScoredResources, saturating_add
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Sequence
@@ -32,7 +32,7 @@ NAME: Final = names.NODE_RESOURCES_BALANCED_ALLOCATION
 
 
 def balance_change(requested: Int64s, allocatable: Int64s) -> Int64s:
-    """75 if the balance stays as it is, up to 100 if the pod improves it, down to 50 if it worsens it.
+    """Return 75 if the pod leaves the balance unchanged, up to 100 if it improves it, down to 50 if it worsens it.
 
     `requested` is int64[2, A, n]: with the pod, and without; `allocatable` int64[A, n], the result int64[n].
     """
@@ -49,7 +49,7 @@ def balance_change(requested: Int64s, allocatable: Int64s) -> Int64s:
 
 
 def _balance_of_pairs(requested: Int64s, allocatable: Int64s) -> Int64s:
-    """`balance` of two resources which all nodes have; `requested` may have more dimensions before these."""
+    """Compute `balance` for two resources that every node has. `requested` may have extra leading dimensions."""
     fractions: Float64s = requested / allocatable
     np.minimum(fractions, 1.0, out=fractions)
     deviation: Float64s = fractions[..., 0, :] - fractions[..., 1, :]
@@ -62,7 +62,7 @@ def _balance_of_pairs(requested: Int64s, allocatable: Int64s) -> Int64s:
 
 
 def balance(requested: Int64s, allocatable: Int64s) -> Int64s:
-    """100 if all resources are used to the same fraction, down to 50: 100 times (1 - standard deviation), truncated."""
+    """Return 100 * (1 - the standard deviation of the utilizations), truncated: 50..100, where 100 is even."""
     present = allocatable != 0
     if len(allocatable) == _PAIR:
         balanced = _balance_of_pairs(requested, allocatable + ~present)
@@ -76,7 +76,7 @@ def balance(requested: Int64s, allocatable: Int64s) -> Int64s:
 
 
 def balance_change_of_one(requested: Sequence[int], amounts: Sequence[int], allocatable: Sequence[int]) -> int:
-    """`balance_change` of one node and two resources, in plain numbers; `amounts` are those of the pod."""
+    """Compute `balance_change` for one node and two resources, with scalars. `amounts` are the pod's requests."""
     allocated = [there - amount for there, amount in zip(requested, amounts, strict=True)]
     half = MAX_NODE_SCORE // 2
     return half + (half + _balance_of_two(requested, allocatable) - _balance_of_two(allocated, allocatable)) // 2
@@ -93,7 +93,7 @@ _PAIR: Final = 2
 
 
 def _deviation(fractions: Float64s, present: npt.NDArray[np.bool_]) -> Float64s:
-    """The standard deviation of what is present, half the difference if these are two."""
+    """Return the standard deviation over the resources present; for two, this is half their difference."""
     count = present.sum(axis=0)
     pairs = count == _PAIR
     if not pairs.any():
@@ -109,7 +109,7 @@ def _deviation(fractions: Float64s, present: npt.NDArray[np.bool_]) -> Float64s:
 
 
 def _standard_deviation(fractions: Float64s, present: npt.NDArray[np.bool_], count: npt.NDArray[np.intp]) -> Float64s:
-    """The population's, summed up in the order of the resources; 0 for one or none."""
+    """Return the population standard deviation, summed in resource order; 0 for fewer than two resources."""
     number = np.maximum(count, 1)
     total = np.zeros(fractions.shape[1])
     for fraction, there in zip(fractions, present, strict=True):
@@ -127,6 +127,7 @@ class BalancedAllocation(PreScorePlugin, ScorePlugin):
     """Source: pkg/scheduler/framework/plugins/noderesources/balanced_allocation.go."""
 
     name = NAME
+    explainer_path = "scheduler.plugins.noderesources.explain:BalancedAllocationExplainer"
     sees_labels = False
     depends = Change.ALLOCATABLE | Change.REQUESTED
     bounded = True
@@ -140,28 +141,30 @@ class BalancedAllocation(PreScorePlugin, ScorePlugin):
         del feasible
         return SKIP if self._is_best_effort(cycle.shape) else None
 
-    def pre_score_settled(self, cycle: Cycle) -> bool:
-        """It depends on nothing but the shape."""
+    def pre_score_is_constant(self, cycle: Cycle) -> bool:
+        """Return True: the result depends only on the shape."""
         del cycle
         return True
 
     def score(self, cycle: Cycle, nodes: NodeView) -> Scores:
-        """How the pod would change the balance of the nodes, 50..100."""
+        """Score each node in 50..100 by how the pod would change its balance."""
         scored = self._scored(cycle)
         if scored is None:
             return np.zeros(len(nodes), np.int64)
         compiled = scored.compiled(nodes)
         if compiled is not None:
             return compiled
-        return balance_change(scored.requested(nodes) + scored.with_and_without, scored.allocatable(nodes))
+        return balance_change(
+            saturating_add(scored.requested(nodes), scored.with_and_without), scored.allocatable(nodes)
+        )
 
     def score_key(self, cycle: Cycle) -> Hashable:
-        """What counts of the requests."""
+        """Key the cache by the scored requests."""
         scored = self._scored(cycle)
         return () if scored is None else scored.key
 
     def score_at(self, cycle: Cycle, row: int) -> int | None:
-        """The same of one node, if two resources count."""
+        """Return the score of one node, or None unless exactly two resources are scored."""
         scored = self._scored(cycle)
         if scored is None or len(scored) != _PAIR:
             return None
@@ -172,7 +175,7 @@ class BalancedAllocation(PreScorePlugin, ScorePlugin):
         return None if amounts is None else balance_change_of_one(amounts[0], scored.plain_amounts, amounts[1])
 
     def _scored(self, cycle: Cycle) -> ScoredResources | None:
-        """What counts for the shape; None if it requests none of it."""
+        """Return the shape's scored resources, or None if it requests none of them."""
         shape = cycle.shape
         scored: ScoredResources | None = shape.common.get(self._memo)
         if scored is None and not self._is_best_effort(shape):
@@ -182,11 +185,11 @@ class BalancedAllocation(PreScorePlugin, ScorePlugin):
         return scored
 
     def _is_best_effort(self, shape: PodShape) -> bool:
-        requests = shape.usage.requests  # in-place resizes included, which filters do not look at
+        requests = shape.usage.requests  # includes in-place resizes, which the filters ignore
         return not any(requests.get(resource.name) for resource in self._resources)
 
 
 def make(args: NodeResourcesBalancedAllocationArgs, handle: Handle) -> BalancedAllocation:
-    """The plugin."""
+    """Create the plugin."""
     del handle
     return BalancedAllocation(args.resources)

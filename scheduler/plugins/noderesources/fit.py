@@ -1,15 +1,18 @@
-"""NodeResourcesFit: keep pods off nodes without room for them, and score nodes by the room that they have."""
+"""NodeResourcesFit: reject nodes with insufficient resources, and score nodes by utilization."""
 
 from __future__ import annotations
 
+from itertools import compress
 from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
+import numpy.typing as npt
 
+from scheduler.api.kinds import built_in
 from scheduler.api.requests import scored_requests
 from scheduler.api.resource_names import CPU, EPHEMERAL_STORAGE, MEMORY, is_extended
 from scheduler.cache.changes import Change
-from scheduler.framework import device_classes, names
+from scheduler.framework import names
 from scheduler.framework.arithmetic import some
 from scheduler.framework.interface import (
     EnqueueExtensions,
@@ -19,13 +22,20 @@ from scheduler.framework.interface import (
     ScorePlugin,
 )
 from scheduler.framework.status import Code, Status, error
+from scheduler.framework.vector import device_classes
 from scheduler.kernels.formula import formula
 from scheduler.plugins.noderesources.hints import FitHints
-from scheduler.plugins.noderesources.resource_allocation import Resources, ScoredResources, is_exact, requests_of
+from scheduler.plugins.noderesources.resource_allocation import (
+    Resources,
+    ScoredResources,
+    is_exact,
+    requests_of,
+    saturating_add,
+)
 from scheduler.plugins.noderesources.strategies import COMPILED, OF_ONE, strategy_of
 
 if TYPE_CHECKING:
-    from collections.abc import Hashable, Sequence
+    from collections.abc import Hashable, Iterable, Sequence
 
     from scheduler.cache.nodes import NodeTable, NodeView
     from scheduler.cache.objects import ObjectStore
@@ -40,7 +50,7 @@ NAME: Final = names.NODE_RESOURCES_FIT
 TOO_MANY_PODS: Final = "Too many pods"
 
 _PODS: Final = 1
-"""Bits of a code: too many pods; a shortage that no preemption ends; then one for each resource that is short."""
+"""The bits of a code: too many pods, unresolvable by preemption, then one for each insufficient resource."""
 _UNRESOLVABLE: Final = 2
 _FIRST_RESOURCE: Final = 4
 _MOST_RESOURCES: Final = 62
@@ -48,49 +58,70 @@ _NATIVE: Final = (CPU, MEMORY, EPHEMERAL_STORAGE)
 
 
 class Need:
-    """One resource that is checked: its index in the node table, how much of it, and the bit that says it is short.
+    """One checked resource: its index in the node table, the requested amount, and its bit in a filter code.
 
-    Of an `elsewhere` resource nodes without any are passed over: a DeviceClass stands for it there.
+    If `elsewhere` is set, a DeviceClass backs the resource, and the check is skipped on nodes that have none of it.
     """
 
-    __slots__ = ("amount", "bit", "elsewhere", "index", "name")
+    __slots__ = ("_table", "amount", "bit", "elsewhere", "name")
 
     def __init__(self, table: NodeTable, name: str, amount: int, bit: int) -> None:
         self.name = name
-        self.index = table.resource(name)
+        self._table = table
         self.amount = amount
         self.bit = bit
         self.elsewhere = False
 
+    @property
+    def index(self) -> int:
+        """The resource's current index in the node table."""
+        return self._table.lookup(self.name)
+
+    def free(self, nodes: NodeView) -> npt.NDArray[np.int64]:
+        """Return each node's unrequested amount, which is negative if the node is overcommitted."""
+        return nodes.allocatable(self.index) - nodes.requested(self.index)
+
+    def insufficient(self, nodes: NodeView) -> npt.NDArray[np.bool_]:
+        """Return a mask of the nodes that have too little of the resource."""
+        short = self.free(nodes) < self.amount
+        return short & (nodes.allocatable(self.index) > 0) if self.elsewhere else short
+
+
+def at_pod_limit(nodes: NodeView) -> npt.NDArray[np.bool_]:
+    """Return a mask of the nodes that take no more pods."""
+    return nodes.pod_count >= nodes.allowed_pods
+
 
 class Needs:
-    """What a shape asks of a node: the resources to check, in the order in which shortages are told.
+    """The resources to check for a shape, in the order in which shortages are reported.
 
-    Those with equal keys come to the same.
+    Instances with equal keys give equal results.
     """
 
     __slots__ = (
-        *("_amounts", "_classes_version", "_formula", "_resources", "_statuses"),
+        *("_amounts", "_classes_version", "_formula", "_resources", "_resources_version", "_statuses"),
         *("dtype", "key", "needs", "scalars"),
     )
 
     def __init__(self, table: NodeTable, amounts: Sequence[tuple[str, int]]) -> None:
         self.key: Hashable = tuple(amounts)
         self.needs = [
-            Need(table, name, amount, _FIRST_RESOURCE << position) for position, (name, amount) in enumerate(amounts)
+            Need(table, name, amount, _FIRST_RESOURCE << position if position < _MOST_RESOURCES else 0)
+            for position, (name, amount) in enumerate(amounts)
         ]
         self._resources = Resources([need.index for need in self.needs])
+        self._resources_version = table.resources_version
         self._amounts = np.array([need.amount for need in self.needs], np.int64).reshape(-1, 1)
         self.scalars = [need for need in self.needs if need.name not in _NATIVE]
         self._formula = None
-        if not self.scalars:  # a device class can't stand for any of them
+        if not self.scalars:  # no DeviceClass can back a native resource
             self._formula = formula("room", self._resources.indices, [need.amount for need in self.needs])
         self.dtype: np.dtype[Any] = np.min_scalar_type((_FIRST_RESOURCE << len(amounts)) - 1)
         self._classes_version = -1
         self._statuses: dict[int, Status] = {}
 
     def classes_version(self, objects: ObjectStore) -> int:
-        """What version of the device classes the needs follow; -1 if none can stand for any of them."""
+        """Sync with the DeviceClasses and return their version, or -1 if none can back a requested resource."""
         if not self.scalars:
             return -1
         version = objects.version(device_classes.KIND)
@@ -101,18 +132,21 @@ class Needs:
         return version
 
     def codes(self, nodes: NodeView) -> Codes | None:
-        """What each node lacks."""
+        """Return each node's filter code, with one bit per insufficient resource."""
         table, rows, dtype = nodes.table, nodes.rows, self.dtype
         if self._formula is not None:
             found = self._formula.of(table.columns, nodes.chosen)
             return found if found is not None and some(found) else None
+        if self._resources_version != table.resources_version:
+            self._resources = Resources([need.index for need in self.needs])
+            self._resources_version = table.resources_version
         codes: Codes | None = None
         full = table.pod_count[rows] >= table.allowed_pods[rows]
         if some(full):
             codes = full.astype(dtype)
         allocatable = self._resources.of(nodes, "allocatable")
         lacking = allocatable - self._resources.of(nodes, "requested") < self._amounts
-        if not some(lacking):  # as most often
+        if not some(lacking):  # the common case
             return codes
         for need, short, there in zip(self.needs, lacking, allocatable, strict=True):
             if need.elsewhere:
@@ -125,7 +159,7 @@ class Needs:
         return codes
 
     def code_at(self, table: NodeTable, row: int) -> int | None:
-        """What one node lacks; None where the sums may have overflown."""
+        """Return the filter code of one node, or None if the sums may have overflowed."""
         if self._formula is not None:
             return self._formula.at(table.columns, row)
         code = _PODS if table.pod_count.item(row) >= table.allowed_pods.item(row) else 0
@@ -141,20 +175,60 @@ class Needs:
         return code
 
     def status(self, code: int) -> Status:
-        """The reasons that a code stands for."""
+        """Return the status for a code."""
         known = self._statuses.get(code)
         if known is None:
-            reasons = [TOO_MANY_PODS] if code & _PODS else []
-            reasons += [f"Insufficient {need.name}" for need in self.needs if code & need.bit]
-            kind = Code.UNSCHEDULABLE_AND_UNRESOLVABLE if code & _UNRESOLVABLE else Code.UNSCHEDULABLE
-            known = self._statuses[code] = Status(kind, tuple(reasons))
+            lacking = (need for need in self.needs if code & need.bit)
+            known = self._statuses[code] = _shortage(lacking, full=code & _PODS, unresolvable=code & _UNRESOLVABLE)
         return known
+
+
+class _ManyNeeds(Needs):
+    """More resources than a code has bits. A code is then the number of a distinct combination of shortages."""
+
+    __slots__ = ("_numbers",)
+
+    def __init__(self, table: NodeTable, amounts: Sequence[tuple[str, int]]) -> None:
+        super().__init__(table, amounts)
+        self.key = object()  # the numbering is private, so cached codes cannot be shared with other shapes
+        self.dtype = np.dtype(np.uint32)
+        self._numbers: dict[bytes, int] = {}
+
+    def codes(self, nodes: NodeView) -> Codes:
+        """Return the number of each node's combination of shortages, 0 where the pod fits."""
+        flags = np.zeros((2 + len(self.needs), len(nodes)), np.bool_)  # in the order of the bits of a plain code
+        flags[0] = at_pod_limit(nodes)
+        for need, short in zip(self.needs, flags[2:], strict=True):
+            short[:] = need.insufficient(nodes)
+            flags[1] |= short & (nodes.allocatable(need.index) < need.amount)
+        return np.fromiter(map(self._number, np.packbits(flags, axis=0).T), self.dtype, len(nodes))
+
+    def code_at(self, table: NodeTable, row: int) -> None:
+        """Return None, so that the caller uses `codes`."""
+        del table, row
+
+    def _number(self, packed: Codes) -> int:
+        key = packed.tobytes()
+        number = self._numbers.get(key)
+        if number is None:
+            number = self._numbers[key] = len(self._numbers) + 1 if some(packed) else 0
+            full, unresolvable, *short = np.unpackbits(packed).tolist()
+            self._statuses[number] = _shortage(compress(self.needs, short), full=full, unresolvable=unresolvable)
+        return number
+
+
+def _shortage(lacking: Iterable[Need], *, full: int, unresolvable: int) -> Status:
+    reasons = [TOO_MANY_PODS] if full else []
+    reasons += [f"Insufficient {need.name}" for need in lacking]
+    return Status(Code.UNSCHEDULABLE_AND_UNRESOLVABLE if unresolvable else Code.UNSCHEDULABLE, tuple(reasons))
 
 
 class Fit(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugin, EnqueueExtensions):
     """Source: pkg/scheduler/framework/plugins/noderesources/fit.go."""
 
     name = NAME
+    watches = built_in("DeviceClass", optional=True)
+    explainer_path = "scheduler.plugins.noderesources.explain:FitExplainer"
     sees_labels = False
     hints_see_labels = False
     depends = Change.ALLOCATABLE | Change.REQUESTED
@@ -171,20 +245,17 @@ class Fit(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugin, EnqueueExt
         self._score_memo = f"{NAME}/scored:{args!r}"
 
     def pre_filter(self, cycle: Cycle) -> Status | None:
-        """Works out what the pod requests; filtering fails without this."""
-        needs = self._needs(cycle)
-        if len(needs.needs) > _MOST_RESOURCES:
-            return error(f"the pod requests {len(needs.needs)} resources, and at most {_MOST_RESOURCES} can be checked")
-        cycle.data[NAME] = needs
+        """Compute the pod's requests. Filter fails unless this has run."""
+        cycle.data[NAME] = self._needs(cycle)
         return None
 
-    def pre_filter_settled(self, cycle: Cycle) -> bool:
-        """It depends on nothing but the shape."""
+    def pre_filter_is_constant(self, cycle: Cycle) -> bool:
+        """Return True: the result depends only on the shape."""
         del cycle
         return True
 
     def filter(self, cycle: Cycle, nodes: NodeView) -> Codes | None:
-        """Which resources the node lacks, a bit each."""
+        """Return each node's filter code, with one bit per insufficient resource."""
         needs: Needs | None = cycle.data.get(NAME)
         if needs is None:
             return np.ones(len(nodes), np.uint8)
@@ -192,11 +263,11 @@ class Fit(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugin, EnqueueExt
         return needs.codes(nodes)
 
     def filter_key(self, cycle: Cycle) -> Hashable:
-        """What is checked of the requests, and whether PreFilter ran."""
+        """Key the cache by the checked requests and whether PreFilter ran."""
         return self._needs(cycle).key, NAME in cycle.data
 
     def code_at(self, cycle: Cycle, row: int) -> int | None:
-        """The same of one node, unless the sums may have overflown."""
+        """Return the filter code of one node, or None if the sums may have overflowed."""
         needs: Needs | None = cycle.data.get(NAME)
         if needs is None:
             return None
@@ -204,47 +275,47 @@ class Fit(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugin, EnqueueExt
         return needs.code_at(cycle.state.nodes, row)
 
     def status(self, cycle: Cycle, code: int) -> Status:
-        """All that the node lacks, pods first."""
+        """Return a status that lists every insufficient resource, starting with the pod count."""
         if self.can_fail(cycle):
             return error(f'error reading "PreFilter{NAME}" from cycleState: not found')
         return self._needs(cycle).status(code)
 
     def can_fail(self, cycle: Cycle) -> bool:
-        """Only without what PreFilter works out."""
+        """Return True only if PreFilter did not run."""
         return NAME not in cycle.data
 
     def epoch(self, cycle: Cycle) -> Hashable:
-        """The device classes, if any of them may stand for a requested resource."""
+        """Return the version of the DeviceClasses, if one could back a requested resource."""
         return self._needs(cycle).classes_version(cycle.state.objects)
 
-    def epoch_settled(self, cycle: Cycle) -> bool:
-        """If no class can stand for anything that is requested."""
+    def epoch_is_constant(self, cycle: Cycle) -> bool:
+        """Return True unless a DeviceClass could back a requested resource."""
         return not self._needs(cycle).scalars
 
     def pre_score(self, cycle: Cycle, feasible: NodeView) -> None:
-        """Nothing that scoring could not work out itself, and no pod is skipped."""
+        """Do nothing: there is no state to prepare, and no pod is skipped."""
         del cycle, feasible
 
-    def pre_score_settled(self, cycle: Cycle) -> bool:
-        """It depends on nothing but the shape."""
+    def pre_score_is_constant(self, cycle: Cycle) -> bool:
+        """Return True: the result depends only on the shape."""
         del cycle
         return True
 
     def score(self, cycle: Cycle, nodes: NodeView) -> Scores:
-        """The score of the configured strategy; what is not requested of CPU and memory counts as the default."""
+        """Score nodes with the configured strategy, using defaults for missing CPU and memory requests."""
         scored = self._scored(cycle)
         compiled = scored.compiled(nodes)
         if compiled is not None:
             return compiled
-        requested = scored.nonzero_requested(nodes) + scored.amounts
+        requested = saturating_add(scored.nonzero_requested(nodes), scored.amounts)
         return self._strategy(requested, scored.allocatable(nodes), scored.weights)
 
     def score_key(self, cycle: Cycle) -> Hashable:
-        """What counts of the requests."""
+        """Key the cache by the scored requests."""
         return self._scored(cycle).key
 
     def score_at(self, cycle: Cycle, row: int) -> int | None:
-        """The same of one node, by most strategies."""
+        """Return the score of one node, or None if the strategy has no scalar form."""
         if self._strategy_of_one is None:
             return None
         scored = self._scored(cycle)
@@ -255,7 +326,7 @@ class Fit(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugin, EnqueueExt
         return None if amounts is None else self._strategy_of_one(*amounts, scored.plain_weights)
 
     def events_to_register(self) -> Sequence[EventHint]:
-        """Pods that go or shrink, nodes that come or grow, device classes, and a smaller request of the pod itself."""
+        """Register for pod deletions and scale-downs (the pod's own too), new or larger nodes, and DeviceClasses."""
         return self._hints.events()
 
     def _scored(self, cycle: Cycle) -> ScoredResources:
@@ -272,11 +343,13 @@ class Fit(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugin, EnqueueExt
         memo = cycle.shape.common
         known: Needs | None = memo.get(self._memo)
         if known is None:
-            known = memo[self._memo] = Needs(cycle.state.nodes, self._checked(cycle.shape))
+            amounts = self._checked(cycle.shape)
+            kind = Needs if len(amounts) <= _MOST_RESOURCES else _ManyNeeds
+            known = memo[self._memo] = kind(cycle.state.nodes, amounts)
         return known
 
     def _checked(self, shape: PodShape) -> list[tuple[str, int]]:
-        """The resources to check: those requested, CPU, memory and ephemeral storage first, less the ignored ones."""
+        """Return the requests that are not ignored, starting with CPU, memory and ephemeral storage."""
         requests = requests_of(shape)
         native = [(name, requests[name]) for name in _NATIVE if requests.get(name)]
         scalars = sorted((name, amount) for name, amount in requests.items() if amount and name not in _NATIVE)
@@ -289,5 +362,5 @@ class Fit(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugin, EnqueueExt
 
 
 def make(args: NodeResourcesFitArgs, handle: Handle) -> Fit:
-    """The plugin. Raises ValueError if the scoring strategy is not known."""
+    """Create the plugin. Raises ValueError for an unknown scoring strategy."""
     return Fit(args, handle.state.objects)

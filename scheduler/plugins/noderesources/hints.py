@@ -1,4 +1,4 @@
-"""Which events may make room for a pod that NodeResourcesFit rejected.
+"""Queueing hints for NodeResourcesFit.
 
 Source: pkg/scheduler/framework/plugins/noderesources/fit.go, isSchedulableAfter*.
 """
@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING, Final
 
 from scheduler.api.quantity import milli_value, value
 from scheduler.api.resource_names import CPU, EPHEMERAL_STORAGE, MEMORY, PODS
-from scheduler.framework import device_classes
 from scheduler.framework.events import ActionType, EventHint, EventResource, QueueingHint
+from scheduler.framework.vector import device_classes
 from scheduler.plugins.noderesources.resource_allocation import requests_of
 
 if TYPE_CHECKING:
@@ -24,7 +24,7 @@ _NATIVE: Final = (CPU, MEMORY, EPHEMERAL_STORAGE)
 
 
 def allocatable(node: Node, resource: str) -> int:
-    """What a node has of a resource: milli-CPU, bytes or a count."""
+    """Return a node's allocatable amount of a resource: milli-CPU, bytes or a count."""
     text = node.status.allocatable.get(resource)
     if text is None:
         return 0
@@ -32,18 +32,18 @@ def allocatable(node: Node, resource: str) -> int:
 
 
 def positive_requests(pod: PodInfo) -> Iterator[tuple[str, int]]:
-    """The resources that a pod asks for more than nothing of."""
+    """Return the pod's requests that are greater than zero."""
     return ((name, amount) for name, amount in requests_of(pod.shape).items() if amount > 0)
 
 
 class FitHints:
-    """The hints; `objects` has the device classes that stand for extended resources."""
+    """The hint functions. `objects` provides the DeviceClasses that back extended resources."""
 
     def __init__(self, objects: ObjectStore) -> None:
         self._objects = objects
 
     def events(self) -> list[EventHint]:
-        """All events of interest."""
+        """Return the events and their hints."""
         return [
             EventHint(EventResource.ASSIGNED_POD, ActionType.DELETE, self.after_pod_deletion),
             EventHint(EventResource.NODE, ActionType.ADD | ActionType.UPDATE_NODE_ALLOCATABLE, self.after_node_change),
@@ -53,18 +53,18 @@ class FitHints:
         ]
 
     def after_pod_deletion(self, pod: PodInfo, old: PodInfo, new: PodInfo | None) -> QueueingHint:
-        """The pod that went had a node, or was about to get one."""
+        """Requeue if the deleted pod was assigned or nominated to a node."""
         del pod, new
         return _queue_if(bool(old.node_name or old.nominated_node_name))
 
     def after_node_change(self, pod: PodInfo, old: Node | None, new: Node) -> QueueingHint:
-        """The pod would fit on the node if it were empty, and the node has more than before of what it asks for."""
+        """Requeue if the pod would fit on the empty node, and the node is new or has more of a requested resource."""
         if not self._fits_empty(pod, new):
             return QueueingHint.SKIP
         return _queue_if(old is None or self._has_grown(pod, old, new))
 
     def after_device_class_change(self, pod: PodInfo, old: DeviceClass | None, new: DeviceClass) -> QueueingHint:
-        """The class newly stands for a resource that the pod asks for."""
+        """Requeue if the class has started to back a resource that the pod requests."""
         requests = requests_of(pod.shape)
         resource = new.spec.extended_resource_name or ""
         if old is not None:
@@ -75,8 +75,7 @@ class FitHints:
         return _queue_if(resource in requests)
 
     def after_pod_scale_down(self, pod: PodInfo, old: PodInfo, new: PodInfo) -> QueueingHint:
-        """The other pod has a node, and takes less than before of something that this one asks for, or would be taken
-        to take by its status."""
+        """Requeue if an assigned pod now uses less of a resource that this pod requests in its spec or status."""
         if not new.node_name:
             return QueueingHint.SKIP
         before, after = old.usage.requests, new.usage.requests
@@ -84,12 +83,12 @@ class FitHints:
         return _queue_if(any(before.get(name, 0) > after.get(name, 0) for name in asked))
 
     def after_own_scale_down(self, pod: PodInfo, old: PodInfo | None, new: PodInfo) -> QueueingHint:
-        """The pod asks for less than before."""
+        """Always requeue: the pod's own requests decreased."""
         del pod, old, new
         return QueueingHint.QUEUE
 
     def _fits_empty(self, pod: PodInfo, node: Node) -> bool:
-        """Whether the node has room without any pod; ignored resources are not ignored here."""
+        """Return whether the pod would fit on the empty node. Ignored resources are checked too."""
         return allocatable(node, PODS) >= 1 and all(
             amount <= allocatable(node, name) or self._is_elsewhere(name, node)
             for name, amount in positive_requests(pod)
@@ -104,7 +103,7 @@ class FitHints:
         )
 
     def _is_elsewhere(self, resource: str, node: Node) -> bool:
-        """Whether the node has none of the resource and a DeviceClass stands for it."""
+        """Return whether the node has none of the resource and a DeviceClass backs it."""
         if resource in _NATIVE or allocatable(node, resource) > 0:
             return False
         return device_classes.is_backed(resource, self._objects)

@@ -1,4 +1,4 @@
-"""What both plugins score by: for each resource, what nodes have and what is requested of them.
+"""The scoring input of both plugins: each node's allocatable and requested amount of each resource.
 
 Source: pkg/scheduler/framework/plugins/noderesources/resource_allocation.go.
 """
@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final, cast
 import numpy as np
 import numpy.typing as npt
 
+from scheduler.api.int64 import MAX_INT64
 from scheduler.api.requests import incoming_requests
 from scheduler.api.resource_names import CPU, EPHEMERAL_STORAGE, MEMORY, is_scalar
 from scheduler.kernels.formula import formula as compiled_formula
@@ -26,19 +27,25 @@ Int64s = npt.NDArray[np.int64]
 
 _REQUESTS: Final = "noderesources/requests"
 _NONZERO_ROWS: Final = 2
-"""CPU and memory, the first two resources of the table, have columns with defaults for what is not requested."""
+"""CPU and memory, the table's first two resources, have extra columns that apply defaults to missing requests."""
 
 
 _LARGEST: Final = 1 << 53
 
 
 def is_exact(amount: int) -> bool:
-    """Whether plain integers and floats reckon with an amount as Go does: nothing overflows, or is rounded."""
+    """Return whether Python's arithmetic on this amount matches Go's, without overflow or rounding."""
     return 0 <= amount < _LARGEST
 
 
+def saturating_add(requested: Int64s, amounts: Int64s) -> Int64s:
+    """Return the sums, with the largest int64 where they would overflow and make a full node look empty."""
+    total: Int64s = np.minimum(requested, MAX_INT64 - np.maximum(amounts, 0)) + amounts
+    return total
+
+
 def requests_of(shape: PodShape) -> Mapping[str, int]:
-    """What pods of the shape ask of a node: milli-CPU, bytes and counts by resource name."""
+    """Return the shape's requests by resource name: milli-CPU, bytes or counts."""
     known: Mapping[str, int] | None = shape.common.get(_REQUESTS)
     if known is None:
         known = shape.common[_REQUESTS] = incoming_requests(shape.pod)
@@ -46,7 +53,7 @@ def requests_of(shape: PodShape) -> Mapping[str, int]:
 
 
 class Resources:
-    """Some resources of the node table, to be picked out of its matrices by their indices there; A of them."""
+    """Selects a subset of resources from the node table's matrices. In array shapes, A is their number."""
 
     __slots__ = ("_select", "indices")
 
@@ -55,7 +62,7 @@ class Resources:
         self._select = _selection(indices)
 
     def of(self, nodes: NodeView, matrix: str) -> Int64s:
-        """int64[A, n] of `allocatable`, `requested` or `nonzero`; to be read only, it may be the table's own."""
+        """Return int64[A, n] of `allocatable`, `requested` or `nonzero`. Read-only: it may be a view of the table."""
         kept = nodes.kept
         if kept is None:
             return _taken(getattr(nodes.table, matrix), self._select, nodes.rows)
@@ -67,12 +74,11 @@ class Resources:
 
 
 class ScoredResources:
-    """The resources that count when nodes are scored for a shape, A of them.
+    """The resources that are scored for a shape. In array shapes, A is their number.
 
-    Extended resources that the pod does not request are left out, as are names that the scheduler does not count.
-    `plain_amounts` and `plain_weights` are plain integers. Those with equal keys, of the same arguments of a plugin,
-    come to the same. With `nonzero`, defaults count for CPU and memory that pods do not request. `formula` is the kind
-    of compiled formula by which nodes are scored, if there is one.
+    Unrequested extended resources and names that the scheduler does not track are omitted. `plain_amounts` and
+    `plain_weights` hold Python integers. With the same plugin arguments, equal keys give equal scores. `nonzero`
+    applies defaults to missing CPU and memory requests. `formula` names the compiled scoring formula, if any.
     """
 
     __slots__ = (
@@ -118,21 +124,21 @@ class ScoredResources:
 
     @property
     def amounts(self) -> Int64s:
-        """int64[A, 1]."""
+        """The pod's requests, int64[A, 1]."""
         return self._made()[0]
 
     @property
     def weights(self) -> Int64s:
-        """int64[A, 1]."""
+        """The resource weights, int64[A, 1]."""
         return self._made()[1]
 
     @property
     def with_and_without(self) -> Int64s:
-        """The amounts and nothing, int64[2, A, 1]."""
+        """The pod's requests stacked on zeros, int64[2, A, 1]."""
         return self._made()[2]
 
     def _made(self) -> tuple[Int64s, Int64s, Int64s]:
-        """What the compiled formula does without."""
+        """Build the matrices on first use; the compiled formula does not need them."""
         matrices = self._matrices
         if matrices is None:
             amounts = np.array(self.plain_amounts, np.int64).reshape(-1, 1)
@@ -141,25 +147,25 @@ class ScoredResources:
         return matrices
 
     def compiled(self, nodes: NodeView) -> Int64s | None:
-        """What the compiled formula gives the nodes; None where there is none, or it is beyond it."""
+        """Return the compiled formula's scores, or None if there is no formula or the values are out of its range."""
         if self._formula is None:
             return None
         return cast("Int64s | None", self._formula.of(nodes.table.columns, nodes.chosen))
 
     def compiled_at(self, table: NodeTable, row: int) -> int | None:
-        """The same of one node."""
+        """Compute `compiled` for one node."""
         return None if self._formula is None else self._formula.at(table.columns, row)
 
     def allocatable(self, nodes: NodeView) -> Int64s:
-        """int64[A, n], to be read only."""
+        """Return the nodes' allocatable amounts, as read-only int64[A, n]."""
         return self._resources.of(nodes, "allocatable")
 
     def requested(self, nodes: NodeView) -> Int64s:
-        """What the pods of the nodes request, int64[A, n], to be read only."""
+        """Return the nodes' requested amounts, as read-only int64[A, n]."""
         return self._resources.of(nodes, "requested")
 
     def of_one(self, table: NodeTable, row: int) -> tuple[list[int], list[int]] | None:
-        """What is requested of one node with the pod on it, and what it has; None where one of these is not exact."""
+        """Return one node's requested (including the pod) and allocatable amounts, or None if any is not exact."""
         requested, allocatable = [], []
         for index, amount in zip(self._resources.indices, self.plain_amounts, strict=True):
             by_default = self._nonzero and index < _NONZERO_ROWS
@@ -172,7 +178,7 @@ class ScoredResources:
         return requested, allocatable
 
     def nonzero_requested(self, nodes: NodeView) -> Int64s:
-        """The same with defaults for the CPU and memory that pods do not request."""
+        """Return `requested` with defaults for missing CPU and memory requests."""
         table, rows = nodes.table, nodes.rows
         if self._only_nonzero:
             return self._resources.of(nodes, "nonzero")
@@ -188,7 +194,7 @@ def _is_counted(name: str, requests: Mapping[str, int]) -> bool:
 
 
 def _selection(indices: Sequence[int]) -> slice | npt.NDArray[np.intp]:
-    """The indices, as a slice (which copies nothing) where they follow one another."""
+    """Return the indices as a slice if they are consecutive, which avoids a copy."""
     if indices and list(indices) == list(range(indices[0], indices[0] + len(indices))):
         return slice(indices[0], indices[0] + len(indices))
     return np.array(indices, np.intp)

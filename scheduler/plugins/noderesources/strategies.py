@@ -1,8 +1,7 @@
 """The scoring strategies of NodeResourcesFit.
 
-Each takes what is requested of the nodes with the pod on them and what they have, both int64[A, n] for A resources
-and n nodes, and the resources' weights, int64[A, 1]; it answers int64[n] in 0..100. A node's resources of which it
-has nothing do not count.
+Each takes the requested amounts (including the pod) and the allocatable amounts, both int64[A, n] for A resources and n
+nodes, and the weights, int64[A, 1]. It returns int64[n] in 0..100. Resources that a node lacks are ignored.
 
 Source: pkg/scheduler/framework/plugins/noderesources/{least_allocated,most_allocated,requested_to_capacity_ratio}.go.
 """
@@ -22,7 +21,7 @@ from scheduler.config.args.node_resources_fit import (
 )
 from scheduler.config.args.scoring import MAX_CUSTOM_PRIORITY_SCORE
 from scheduler.framework.arithmetic import MAX_NODE_SCORE, divide, every
-from scheduler.framework.broken_line import broken_line
+from scheduler.framework.vector.piecewise_linear import broken_line
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -36,14 +35,14 @@ Strategy = Callable[[Int64s, Int64s, Int64s], Int64s]
 
 
 def least_allocated(requested: Int64s, allocatable: Int64s, weights: Int64s) -> Int64s:
-    """The weighted mean of the percentages that stay free, 0 where more is requested than there is."""
+    """Return the weighted mean of the percentages that stay free, 0 where more is requested than there is."""
     free = allocatable - requested
     np.maximum(free, 0, out=free)
     return _mean(_percentages(free, allocatable), allocatable, weights)
 
 
 def least_allocated_of_one(requested: Sequence[int], allocatable: Sequence[int], weights: Sequence[int]) -> int:
-    """`least_allocated` of one node, in plain integers."""
+    """Compute `least_allocated` for one node, with scalars."""
     total = weight = 0
     for wanted, there, share in zip(requested, allocatable, weights, strict=True):
         if there:
@@ -53,13 +52,13 @@ def least_allocated_of_one(requested: Sequence[int], allocatable: Sequence[int],
 
 
 def most_allocated(requested: Int64s, allocatable: Int64s, weights: Int64s) -> Int64s:
-    """The weighted mean of the percentages that are requested, at most 100."""
+    """Return the weighted mean of the percentages that are requested, at most 100."""
     used = np.minimum(requested, allocatable)
     return _mean(_percentages(used, allocatable), allocatable, weights)
 
 
 def most_allocated_of_one(requested: Sequence[int], allocatable: Sequence[int], weights: Sequence[int]) -> int:
-    """`most_allocated` of one node, in plain integers."""
+    """Compute `most_allocated` for one node, with scalars."""
     total = weight = 0
     for wanted, there, share in zip(requested, allocatable, weights, strict=True):
         if there:
@@ -72,14 +71,14 @@ OF_ONE: Final[Mapping[Strategy, Callable[[Sequence[int], Sequence[int], Sequence
     least_allocated: least_allocated_of_one,
     most_allocated: most_allocated_of_one,
 }
-"""The strategies that can also be asked of one node, which takes a fifth of the time that NumPy takes for one."""
+"""The scalar forms of the strategies. For one node they take a fifth of NumPy's time."""
 
 COMPILED: Final[Mapping[Strategy, Kind]] = {least_allocated: "least", most_allocated: "most"}
-"""What they are called in `kernels.formula`."""
+"""The names of the strategies in `kernels.formula`."""
 
 
 def requested_to_capacity_ratio(shape: Sequence[UtilizationShapePoint]) -> Strategy:
-    """A strategy that reads scores off a curve of utilization; resources that score 0 do not count either.
+    """Return a strategy that maps utilization to scores along a curve. Resources that score 0 are ignored.
 
     The mean is rounded half away from zero.
     """
@@ -101,7 +100,7 @@ def requested_to_capacity_ratio(shape: Sequence[UtilizationShapePoint]) -> Strat
 
 
 def strategy_of(args: ScoringStrategy) -> Strategy:
-    """The configured strategy. Raises ValueError if there is no such strategy, or its curve is missing."""
+    """Return the configured strategy. Raises ValueError if there is no such strategy, or its curve is missing."""
     if args.type == LEAST_ALLOCATED:
         return least_allocated
     if args.type == MOST_ALLOCATED:
@@ -117,14 +116,14 @@ _SCALE = MAX_NODE_SCORE // MAX_CUSTOM_PRIORITY_SCORE
 
 
 def _percentages(parts: Int64s, wholes: Int64s) -> Int64s:
-    """How many hundredths the parts are of the wholes, which they do not exceed; 0 of what is 0. Changes `parts`."""
+    """Return `parts` as percentages of `wholes` (parts <= wholes); 0 where the whole is 0. Modifies `parts`."""
     parts *= 100
     divisors = wholes if every(wholes) else wholes + (wholes == 0)
     return divide(parts, divisors, bound=100 * int(np.maximum.reduce(wholes, axis=None, initial=0)))
 
 
 def _mean(scores: Int64s, allocatable: Int64s, weights: Int64s) -> Int64s:
-    """The weighted mean of the scores of what there is, truncated; 0 where there is nothing."""
+    """Return the truncated weighted mean over the resources that each node has; 0 if it has none."""
     scores *= weights
     total = np.add.reduce(scores, axis=0)
     everything: int = sum(weights.ravel().tolist())

@@ -1,1 +1,1 @@
-"""NodeVolumeLimits: how many volumes of a CSI driver a node takes."""
+"""NodeVolumeLimits: enforce each node's volume limit per CSI driver."""

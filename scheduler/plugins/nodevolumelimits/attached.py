@@ -1,7 +1,7 @@
-"""How many volumes of each CSI driver each node has and may have, kept up to date change by change.
+"""Tracks each node's volume count and limit per CSI driver incrementally.
 
-kube-scheduler counts the volumes of all pods of all nodes in each cycle. Here a node is counted anew when one of its
-pods, or an object that was looked up for them, has changed.
+kube-scheduler counts the volumes of all pods on all nodes in each cycle. Here a node is recounted only when one of its
+pods changes, or an object that was looked up for them.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ _KINDS: Final = ("CSINode", "PersistentVolumeClaim", "PersistentVolume", "Storag
 
 
 class _Driver:
-    """One driver over rows: whether it is installed, how many volumes it may have there and how many it has."""
+    """One driver's columns: whether it is installed, its volume limit and its volume count."""
 
     __slots__ = ("installed", "limit", "used")
 
@@ -48,7 +48,7 @@ class _Driver:
 
 
 class _Reader:
-    """Looks objects up and notes which."""
+    """Looks up objects and records their keys."""
 
     __slots__ = ("_objects", "keys")
 
@@ -57,13 +57,13 @@ class _Reader:
         self.keys: set[Key] = set()
 
     def get(self, kind: str, namespace: str, name: str) -> Any | None:
-        """An object, or None."""
+        """Return an object, or None."""
         self.keys.add((kind, namespace, name))
         return self._objects.get(kind, namespace, name)
 
 
 class AttachedVolumes:
-    """The counts; `refresh` first, then read.
+    """The volume counts. Call `refresh` before reading them.
 
     - `has_csi_node`, `has_limits`: bool over rows.
     - `problems`: rows whose volumes can't be counted, and why.
@@ -86,18 +86,18 @@ class AttachedVolumes:
         self.problems: dict[int, str] = {}
 
     def driver(self, name: str) -> _Driver:
-        """The columns of a driver."""
+        """Return the columns of a driver."""
         found = self._drivers.get(name)
         if found is None:
             found = self._drivers[name] = _Driver(self._capacity)
         return found
 
     def holders(self, volume: tuple[str, str]) -> set[int]:
-        """Rows whose pods hold a volume already."""
+        """Return rows whose pods hold a volume already."""
         return self._holders.get(volume, set())
 
     def refresh(self) -> None:
-        """Follow what has changed since the last time."""
+        """Apply the changes since the last refresh."""
         table, objects = self._state.nodes, self._state.objects
         if table.capacity > self._capacity:
             self._grow(table.capacity)
@@ -109,7 +109,7 @@ class AttachedVolumes:
             self._count(row)
 
     def _stale_rows(self) -> set[int] | None:
-        """Rows to be counted anew; None for all of them."""
+        """Return the rows to recount, or None for all rows."""
         table, objects = self._state.nodes, self._state.objects
         nodes = self._attachments.refresh()
         if self._position < 0:
@@ -179,8 +179,8 @@ class AttachedVolumes:
         try:
             for pod in self._state.volumes.on_row(row).values():
                 held |= attachable(pod, reader, has_csi_node=True, is_new=False)
-        except VolumeError as problem:
-            self.problems[row] = str(problem)
+        except VolumeError as exc:
+            self.problems[row] = str(exc)
             return
         attached = held | self._attachments.volumes(name, reader)
         for driver_name, count in Counter(attached.values()).items():
@@ -203,7 +203,7 @@ class _Attachments:
         self._by_node: dict[str, set[str]] = defaultdict(set)
 
     def refresh(self) -> set[str]:
-        """The nodes whose attachments have changed since the last time."""
+        """Return the nodes whose attachments have changed since the last time."""
         changes = self._objects.changes(_ATTACHMENT, self._version)
         self._version = self._objects.version(_ATTACHMENT)
         names = {name for _, name in changes} if changes is not None else self._all()
@@ -224,7 +224,7 @@ class _Attachments:
         return {*self._nodes, *(item.metadata.name for item in self._objects.all(_ATTACHMENT))}
 
     def volumes(self, node: str, objects: _Reader) -> Volumes:
-        """The CSI volumes that are attached to a node, or about to be."""
+        """Return the CSI volumes that are attached to a node, or about to be."""
         found: Volumes = {}
         for name in self._by_node.get(node, ()):
             spec = self._objects.get(_ATTACHMENT, "", name).spec  # type: ignore[union-attr]

@@ -1,4 +1,4 @@
-"""Which events may help a pod that NodeVolumeLimits rejected (nodevolumelimits/csi.go, isSchedulableAfter*)."""
+"""Queueing hints for NodeVolumeLimits (nodevolumelimits/csi.go, isSchedulableAfter*)."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ if TYPE_CHECKING:
 
 
 def after_csi_node_update(pod: PodInfo, old: CSINode, new: CSINode) -> QueueingHint:
-    """The node takes more volumes of some driver than before."""
+    """Requeue if a driver's volume limit increased."""
     del pod
     before = _limits(old)
     return _queue_if(any(limit > before.get(driver, 0) for driver, limit in _limits(new).items()))
 
 
 def after_pod_deletion(pod: PodInfo, old: PodInfo, new: PodInfo | None) -> QueueingHint:
-    """The pod that went had a node, or was about to get one, and volumes that count."""
+    """Requeue if the deleted pod was assigned or nominated, and had volumes that count toward a limit."""
     del pod, new
     needs = old.shape.volumes
     if needs is None or not (old.node_name or old.nominated_node_name):
@@ -30,7 +30,7 @@ def after_pod_deletion(pod: PodInfo, old: PodInfo, new: PodInfo | None) -> Queue
 
 
 def after_claim_added(pod: PodInfo, old: object, new: PersistentVolumeClaim) -> QueueingHint:
-    """The claim is one of the pod's, be it that of an ephemeral volume."""
+    """Requeue if the pod uses the claim, directly or through an ephemeral volume."""
     del old
     meta = new.metadata
     if pod.shape.volumes is None or meta.namespace != pod.namespace:
@@ -39,7 +39,7 @@ def after_claim_added(pod: PodInfo, old: object, new: PersistentVolumeClaim) -> 
 
 
 def after_attachment_deletion(pod: PodInfo, old: VolumeAttachment, new: object) -> QueueingHint:
-    """The pod has a claim, or a volume of the driver that detached one."""
+    """Requeue if the pod has a claim, or an inline volume of the attachment's driver."""
     del new
     for volume in pod.shape.pod.spec.volumes:
         if volume.persistent_volume_claim is not None or _driver_of(volume) == old.spec.attacher:
@@ -57,7 +57,7 @@ EVENTS: Final = (
 
 
 def _limits(csi_node: CSINode) -> dict[str, int]:
-    """Limits by driver; none counts as 0 here."""
+    """Return the limits by driver, treating a missing limit as 0."""
     return {
         driver.name: (driver.allocatable.count or 0) if driver.allocatable is not None else 0
         for driver in csi_node.spec.drivers
@@ -65,7 +65,7 @@ def _limits(csi_node: CSINode) -> dict[str, int]:
 
 
 def _driver_of(volume: Volume) -> str | None:
-    """The CSI driver of a volume that is written into a pod. Raises MigrationError, which counts as worth a try."""
+    """Return the CSI driver of an inline volume. Raises MigrationError, which causes a requeue."""
     plugin = in_tree_of(volume)
     if plugin is None:
         return None

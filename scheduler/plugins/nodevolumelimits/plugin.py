@@ -1,4 +1,4 @@
-"""The plugin: its extension points (pkg/scheduler/framework/plugins/nodevolumelimits/csi.go)."""
+"""The NodeVolumeLimits plugin (pkg/scheduler/framework/plugins/nodevolumelimits/csi.go)."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 import numpy as np
 import numpy.typing as npt
 
+from scheduler.api.kinds import built_in
 from scheduler.framework import names
 from scheduler.framework.interface import EnqueueExtensions, FilterPlugin, PreFilterPlugin
 from scheduler.framework.status import SKIP, Code, Status, error, unresolvable, unschedulable
@@ -31,7 +32,7 @@ Rows = npt.NDArray[np.intp]
 
 
 class _Asked:
-    """What one cycle found out: the pod's own volumes, by whether the node has a CSINode; statuses by code."""
+    """Cycle state: the pod's volumes, keyed by whether the node has a CSINode, and the statuses by code."""
 
     __slots__ = ("statuses", "volumes")
 
@@ -40,16 +41,20 @@ class _Asked:
         self.statuses: list[Status] = [unschedulable(REASON)]
 
     def code(self, status: Status) -> int:
-        """The code of a status."""
+        """Return the code of a status."""
         if status not in self.statuses:
             self.statuses.append(status)
         return self.statuses.index(status) + 1
 
 
 class NodeVolumeLimits(PreFilterPlugin, FilterPlugin, EnqueueExtensions):
-    """Keeps pods off nodes that take no more volumes of their drivers, or lack a driver."""
+    """Rejects nodes that lack a required CSI driver or would exceed its volume limit."""
 
     name = names.NODE_VOLUME_LIMITS
+    watches = built_in(
+        "PersistentVolumeClaim", "PersistentVolume", "StorageClass", "CSINode", "CSIDriver", "VolumeAttachment"
+    )
+    explainer_path = "scheduler.plugins.nodevolumelimits.explain:NodeVolumeLimitsExplainer"
     sees_labels = False
     hints_see_labels = False
     per_cycle = True
@@ -61,17 +66,17 @@ class NodeVolumeLimits(PreFilterPlugin, FilterPlugin, EnqueueExtensions):
         self._needs_drivers = handle.feature_enabled("VolumeLimitScaling")
 
     def pre_filter(self, cycle: Cycle) -> Status | None:
-        """Skip pods without claims and without volumes of drivers that became CSI drivers."""
+        """Skip pods that have neither claims nor in-tree volumes that migrate to CSI."""
         needs = cycle.shape.volumes
         return None if needs is not None and (needs.claims or needs.ephemeral or needs.migratable) else SKIP
 
-    def pre_filter_settled(self, cycle: Cycle) -> bool:
-        """It depends on nothing but the shape."""
+    def pre_filter_is_constant(self, cycle: Cycle) -> bool:
+        """Return True: the result depends only on the shape."""
         del cycle
         return True
 
     def filter(self, cycle: Cycle, nodes: NodeView) -> Codes | None:
-        """Drivers first, then limits. Nodes without a CSINode have none."""
+        """Check drivers, then limits. A node without a CSINode has neither."""
         if cycle.shape.volumes is None:
             return None
         self._attached.refresh()
@@ -85,17 +90,17 @@ class NodeVolumeLimits(PreFilterPlugin, FilterPlugin, EnqueueExtensions):
         return codes if codes.any() else None
 
     def status(self, cycle: Cycle, code: int) -> Status:
-        """Too many volumes, a driver that is missing, or what went wrong."""
+        """Return the status for a code: too many volumes, a missing driver, or an error."""
         asked: _Asked = cycle.data[self.name]
         return asked.statuses[code - 1]
 
     def can_fail(self, cycle: Cycle) -> bool:
-        """Only if some volume could not be read."""
+        """Return True only if a volume could not be read."""
         asked: _Asked = cycle.data[self.name]
         return any(status.code is Code.ERROR for status in asked.statuses)
 
     def events_to_register(self) -> Sequence[EventHint]:
-        """CSINodes, pods and attachments that go, and claims that did not exist."""
+        """Register for CSINode changes, pod and VolumeAttachment deletions, and new claims."""
         return hints.EVENTS
 
     def _codes(self, cycle: Cycle, asked: _Asked, rows: Rows, *, has_csi_node: bool) -> npt.NDArray[np.uint32]:
@@ -121,11 +126,11 @@ class NodeVolumeLimits(PreFilterPlugin, FilterPlugin, EnqueueExtensions):
     def _volumes(self, cycle: Cycle, *, has_csi_node: bool) -> Volumes | Status:
         try:
             return attachable(cycle.pod, self._objects, has_csi_node=has_csi_node, is_new=True)
-        except VolumeError as problem:
-            return unresolvable(str(problem)) if problem.missing else error(str(problem))
+        except VolumeError as exc:
+            return unresolvable(str(exc)) if exc.missing else error(str(exc))
 
     def _mark_full(self, volumes: Volumes, rows: Rows, codes: npt.NDArray[np.uint32]) -> None:
-        """Code 1 where the pod's volumes, but for those that are there already, are too many."""
+        """Set code 1 where the pod's volumes that are not on the node yet would exceed a limit."""
         attached = self._attached
         for name, count in Counter(volumes.values()).items():
             driver = attached.driver(name)
@@ -141,6 +146,6 @@ class NodeVolumeLimits(PreFilterPlugin, FilterPlugin, EnqueueExtensions):
 
 
 def make(args: Any, handle: Handle) -> NodeVolumeLimits:
-    """The plugin; it takes no arguments."""
+    """Create the plugin. It takes no arguments."""
     del args
     return NodeVolumeLimits(handle)

@@ -1,4 +1,4 @@
-"""Which CSI volumes a pod's volumes amount to (nodevolumelimits/csi.go, filterAttachableVolumes)."""
+"""Resolves a pod's volumes to CSI volumes (nodevolumelimits/csi.go, filterAttachableVolumes)."""
 
 from __future__ import annotations
 
@@ -15,18 +15,18 @@ Volumes = dict[tuple[str, str], str]
 """(driver, handle) of distinct volumes -> driver."""
 
 _UNBOUND: Final = "\0"
-"""Begins the made-up handle of a volume that does not exist yet, which is no handle of any that does."""
+"""The prefix of the placeholder handle for an unprovisioned volume. No real handle starts with it."""
 
 
 class Objects(Protocol):
-    """Where objects are looked up."""
+    """An object lookup."""
 
     def get(self, kind: str, namespace: str, name: str) -> Any | None:
-        """An object, or None."""
+        """Return an object, or None."""
 
 
 class VolumeError(Exception):
-    """The volumes of a pod can't be counted. `missing`: for want of a claim, which may come."""
+    """A pod's volumes cannot be counted. `missing` means that a claim does not exist yet."""
 
     def __init__(self, text: str, *, missing: bool = False) -> None:
         super().__init__(text)
@@ -34,9 +34,9 @@ class VolumeError(Exception):
 
 
 def attachable(pod: PodInfo, objects: Objects, *, has_csi_node: bool, is_new: bool) -> Volumes:
-    """The CSI volumes of a pod on a node that has a CSINode object, or has none.
+    """Return the pod's CSI volumes on a node with or without a CSINode.
 
-    Raises VolumeError; a claim that does not exist is one for a new pod only.
+    Raises VolumeError. A missing claim is an error only if `is_new` is set.
     """
     found: Volumes = {}
     for volume in pod.shape.pod.spec.volumes:
@@ -68,12 +68,12 @@ def _inline(volume: Volume, *, has_csi_node: bool) -> tuple[str, str] | None:
         return None
     try:
         return plugin.driver, inline_handle(volume, plugin)
-    except MigrationError as problem:
-        raise VolumeError(f"converting volume({volume.name}) from inline to csi: {problem}") from problem
+    except MigrationError as exc:
+        raise VolumeError(f"converting volume({volume.name}) from inline to csi: {exc}") from exc
 
 
 def _of_claim(claim: PersistentVolumeClaim, objects: Objects, *, has_csi_node: bool) -> tuple[str, str] | None:
-    """Driver and handle of a claim's volume, or what they will be as far as the class tells."""
+    """Return the driver and handle of a claim's volume, derived from its StorageClass if there is no volume yet."""
     name = claim.spec.volume_name
     volume: PersistentVolume | None = objects.get("PersistentVolume", "", name) if name else None
     if volume is None:

@@ -1,4 +1,4 @@
-"""Spread constraints, compiled (pkg/scheduler/framework/plugins/podtopologyspread/common.go)."""
+"""Compiles spread constraints (pkg/scheduler/framework/plugins/podtopologyspread/common.go)."""
 
 from __future__ import annotations
 
@@ -21,14 +21,14 @@ SYSTEM_DEFAULTS: Final = (
     TopologySpreadConstraint(topology_key=HOSTNAME_LABEL, when_unsatisfiable=SCHEDULE_ANYWAY, max_skew=3),
     TopologySpreadConstraint(topology_key=ZONE_LABEL, when_unsatisfiable=SCHEDULE_ANYWAY, max_skew=5),
 )
-"""Constraints of pods that have none, under defaultingType System."""
+"""The default constraints under defaultingType System."""
 
 
 class Constraint(msgspec.Struct, frozen=True):
-    """A constraint with its selector parsed and its defaults filled in.
+    """A constraint with its selector parsed and its defaults applied.
 
-    The inclusion policies say whether nodes that the pod's node affinity (nodeSelector included) or taints keep it off
-    are left out of the counts.
+    `honor_affinity` excludes from the counts the nodes that fail the pod's node affinity or nodeSelector.
+    `honor_taints` excludes the nodes with untolerated taints.
     """
 
     max_skew: int
@@ -39,7 +39,7 @@ class Constraint(msgspec.Struct, frozen=True):
     honor_taints: bool
 
     def selecting(self, selector: Selector) -> Constraint:
-        """The same constraint on other pods."""
+        """Return a copy with another selector."""
         changed: Constraint = msgspec.structs.replace(self, selector=selector)
         return changed
 
@@ -51,7 +51,7 @@ def compile_constraints(
     *,
     match_label_keys: bool = True,
 ) -> tuple[Constraint, ...]:
-    """The constraints with one whenUnsatisfiable, for a pod with these labels.
+    """Compile the constraints whose whenUnsatisfiable is `action`, for a pod with these labels.
 
     `match_label_keys` is the gate MatchLabelKeysInPodTopologySpread, without which the field of that name is ignored.
     Raises SelectorError where a selector does not parse (filterTopologySpreadConstraints).

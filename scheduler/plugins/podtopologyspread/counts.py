@@ -1,4 +1,4 @@
-"""What is counted for the constraints of one kind of pod."""
+"""Counts the pods that match a shape's spread constraints."""
 
 from __future__ import annotations
 
@@ -45,15 +45,15 @@ class CountedConstraint(NamedTuple):
     namespace: str
 
     def sums(self, size: int) -> Int64s:
-        """Matching pods on included nodes, int64 over ids of the column; read only."""
+        """Return the matching pods on included nodes, as read-only int64 counts by domain id."""
         inclusion = self.inclusion
         return self.tally.sums(size, inclusion.mask, inclusion.version)
 
     def uncounted(self, trial: WhatIf, table: NodeTable, size: int) -> Int64s:
-        """What pods that come and go in a trial change beyond the sums, int64 over `size` ids of the column.
+        """Return the correction to `sums` for a dry run's added and removed pods, as int64[size] by domain id.
 
-        kube-scheduler counts neither terminating pods nor any pod for an empty selector, but adds and takes away both
-        where it tries evictions and nominations (updateWithPod in filtering.go): so do we.
+        kube-scheduler normally counts neither terminating pods nor any pod for an empty selector. It does count both
+        when it simulates evictions and nominations (updateWithPod in filtering.go), and Berth matches that.
         """
         changes = np.zeros(size, np.int64)
         mask, selector = self.inclusion.mask, self.constraint.selector
@@ -66,12 +66,12 @@ class CountedConstraint(NamedTuple):
         return changes
 
     def domains(self) -> Ids:
-        """The ids of the values that included nodes have, where these have all topology keys."""
+        """Return the domain ids of the included nodes. Valid only if those must have all topology keys."""
         return self.inclusion.domains(self.column)
 
 
-class KeptVectors:
-    """Vectors of the last few kinds that were asked for, read only, each the same object until `versions` differ."""
+class CachedVectors:
+    """A small cache of read-only vectors, invalidated when `versions` changes."""
 
     __slots__ = ("_by_kind", "_versions")
 
@@ -85,7 +85,7 @@ class KeptVectors:
     def of(
         self, versions: Hashable, kind: Hashable, make: Callable[[], npt.NDArray[np.uint8]]
     ) -> npt.NDArray[np.uint8]:
-        """The vector of that kind, made if it isn't there."""
+        """Return the vector cached under `kind`, calling `make` on a miss."""
         if versions != self._versions:
             self._by_kind, self._versions = {}, versions
         found = self._by_kind.get(kind)
@@ -98,11 +98,10 @@ class KeptVectors:
 
 
 class SpreadCounts:
-    """The constraints of a shape that are looked at together: those of Filter, or those of Score.
+    """The counts for either the Filter constraints or the Score constraints of a shape.
 
-    With `require_all`, a node counts only if it has all their topology keys. `comparing` says whether tolerations may
-    compare, where taints matter. In `codes` are the verdicts of Filter over all rows, in `prepared` is what PreScore
-    has found last.
+    With `require_all`, a node counts only if it has every topology key. `comparing` enables the comparison operators of
+    tolerations. `codes` caches the Filter results for all rows, and `prepared` the last PreScore result.
     """
 
     __slots__ = ("_inclusions", "codes", "constraints", "items", "prepared", "require_all")
@@ -118,7 +117,7 @@ class SpreadCounts:
     ) -> None:
         self.constraints = constraints
         self.require_all = require_all
-        self.codes = KeptVectors()
+        self.codes = CachedVectors()
         self.prepared: Any = None
         keys = tuple(dict.fromkeys(constraint.topology_key for constraint in constraints)) if require_all else ()
         self._inclusions: dict[tuple[bool, bool], Inclusion] = {}
@@ -150,13 +149,13 @@ class SpreadCounts:
             )
 
     def refresh(self, table: NodeTable) -> None:
-        """Bring the masks of the nodes that count up to date."""
+        """Refresh the masks of included nodes."""
         for inclusion in self._inclusions.values():
             inclusion.refresh(table)
 
 
 def matching_pods(state: ClusterState, namespace: str, selector: Selector) -> MatchCounter:
-    """The counter of pods of a namespace that a constraint's selector picks, without terminating ones.
+    """Return the counter of pods of a namespace that a constraint's selector picks, without terminating ones.
 
     An empty selector counts no pods at all (countPodsMatchSelector).
     """

@@ -1,4 +1,4 @@
-"""Which nodes keep the skew of all DoNotSchedule constraints within bounds.
+"""Filters nodes by the skew of DoNotSchedule constraints.
 
 Source: pkg/scheduler/framework/plugins/podtopologyspread/filtering.go.
 """
@@ -24,14 +24,14 @@ MISSING_LABEL: Final = 2
 
 _NO_MINIMUM: Final = 2**31 - 1
 _FEW_DOMAINS: Final = 64
-"""With more, how they come out is hardly ever the same again."""
+"""With more domains than this, results rarely repeat and are not cached."""
 
 
 def spread_codes(counts: SpreadCounts, nodes: NodeView, trial: WhatIf | None = None) -> Codes:
-    """uint8, one a row of the view: 0, or the code for the first constraint that the node fails; read only.
+    """Return a read-only uint8 per node: 0, or the code of the first violated constraint.
 
-    For all rows it is the same array again where the same domains come out as they did before. `trial` are the changes
-    that the state is tried with, if it is.
+    A view of all rows gets the same cached array if the per-domain results repeat. `trial` holds the changes of the
+    current dry run, if any.
     """
     table = nodes.table
     counts.refresh(table)
@@ -63,7 +63,7 @@ def _by_row(counts: SpreadCounts, verdicts: list[Codes], nodes: NodeView) -> Cod
 
 
 def verdict_by_domain(item: CountedConstraint, sums: npt.NDArray[np.int64]) -> Codes:
-    """uint8 over ids of the topology key, as `sums` is: 0 for the domains that the pod may join.
+    """Return a uint8 code per domain id, 0 for the domains that the pod may join.
 
     The skew of a domain is its count, with the pod itself if it matches, less the minimum over all domains that count.
     """
@@ -74,7 +74,7 @@ def verdict_by_domain(item: CountedConstraint, sums: npt.NDArray[np.int64]) -> C
 
 
 def global_minimum(item: CountedConstraint, sums: npt.NDArray[np.int64]) -> int:
-    """The smallest count of any domain with a node that counts; 0 if there are fewer domains than minDomains."""
+    """Return the lowest count among eligible domains, or 0 if there are fewer than minDomains."""
     domains = item.domains()
     if len(domains) < item.constraint.min_domains:
         return 0

@@ -1,4 +1,4 @@
-"""Which events may help a pod that breaks a spread constraint (podtopologyspread/plugin.go, EventsToRegister)."""
+"""Queueing hints for PodTopologySpread (podtopologyspread/plugin.go, EventsToRegister)."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def events(hard: HardConstraints) -> list[EventHint]:
 
 
 def after_assigned_pod(hard: HardConstraints, pod: PodInfo, old: PodInfo | None, new: PodInfo | None) -> QueueingHint:
-    """A pod of the namespace came or went that a constraint counts, or its labels make it count or no longer."""
+    """Requeue if a matching pod in the namespace was added or deleted, or a label change altered a match."""
     if not all(_involved(other, pod) for other in (old, new) if other is not None):
         return QueueingHint.SKIP
     try:
@@ -58,7 +58,7 @@ def after_assigned_pod(hard: HardConstraints, pod: PodInfo, old: PodInfo | None,
 
 
 def after_target_pod(hard: HardConstraints, pod: PodInfo, old: PodInfo, new: PodInfo) -> QueueingHint:
-    """The pod itself tolerates more where taints matter, or its labels make it count or no longer."""
+    """Requeue if the pod's tolerations changed and taints are honored, or a label change altered a match."""
     try:
         constraints = hard(pod.shape)
     except SelectorError:
@@ -71,7 +71,10 @@ def after_target_pod(hard: HardConstraints, pod: PodInfo, old: PodInfo, new: Pod
 
 
 def after_node(hard: HardConstraints, pod: PodInfo, old: Node | None, new: Node | None) -> QueueingHint:
-    """A node with all topology keys came, went, got other domains or taints, or has them all now or no longer."""
+    """Requeue if a node with all topology keys was added, deleted, or changed its domains or taints.
+
+    Also requeue if a node starts or stops having all the keys.
+    """
     try:
         constraints = hard(pod.shape)
     except SelectorError:
@@ -91,7 +94,7 @@ def _hint(queue: bool) -> QueueingHint:
 
 
 def _involved(other: PodInfo, pod: PodInfo) -> bool:
-    """Whether the other pod is placed, or about to be, and counts for the pod's constraints by its namespace."""
+    """Return whether the other pod is assigned or nominated, and in the same namespace."""
     return bool(other.node_name or other.nominated_node_name) and other.namespace == pod.namespace
 
 

@@ -1,4 +1,4 @@
-"""Which nodes count for a spread constraint."""
+"""Applies the node inclusion policies of a spread constraint."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ import numpy as np
 import numpy.typing as npt
 
 from scheduler.api.nodeaffinity import RequiredNodeAffinity, required_node_affinity
-from scheduler.api.tolerations import find_untolerated, in_force
+from scheduler.api.tolerations import active_tolerations, find_untolerated
 from scheduler.cache.changes import Change
-from scheduler.framework.row_cache import RowCache
+from scheduler.framework.resultcache.row_cache import RowCache
 
 if TYPE_CHECKING:
     from scheduler.api.nodeaffinity import FieldRequirement, Term
@@ -24,10 +24,10 @@ Mask = npt.NDArray[np.bool_]
 
 
 class Inclusion:
-    """The nodes that have all of some labels and are let in by the inclusion policies, as a mask that is kept.
+    """A cached mask of the nodes that have the given label keys and pass the inclusion policies.
 
-    `mask` is bool over rows and `version` moves on with it; both are as of the last `refresh`. Where nothing is asked
-    of a node, `mask` is None: all count. `comparing` says whether tolerations may compare.
+    `refresh` updates `mask` (a bool per row) and its `version`. Without any requirement, `mask` is None and all nodes
+    count. `comparing` enables the comparison operators of tolerations.
     """
 
     __slots__ = ("_affinity", "_cache", "_domains", "_keys", "_tolerations", "mask", "version")
@@ -46,7 +46,7 @@ class Inclusion:
         self._affinity = affinity if honor_affinity and affinity != RequiredNodeAffinity() else None
         self._tolerations: tuple[Toleration, ...] | None = None
         if honor_taints:
-            self._tolerations = in_force(spec.tolerations, comparing=comparing)
+            self._tolerations = active_tolerations(spec.tolerations, comparing=comparing)
         self._cache = RowCache(Change.LABELS | Change.TAINTS)
         self._domains: dict[str, tuple[tuple[int, int], npt.NDArray[np.intp]]] = {}
         self.mask: Mask | None = None
@@ -58,9 +58,9 @@ class Inclusion:
         self.version = self._cache.version
 
     def domains(self, column: LabelColumn) -> npt.NDArray[np.intp]:
-        """The ids that included nodes have of one of the labels that all of them must have."""
+        """Return the included nodes' value ids for one of the required label keys."""
         found = self._domains.get(column.key)
-        versions = self.version, column.version  # a node may go on counting, in another domain
+        versions = self.version, column.version  # a node can change domains without changing the mask
         if found is None or found[0] != versions:
             assert self.mask is not None
             present = np.zeros(len(column.values), np.bool_)
@@ -82,7 +82,7 @@ class Inclusion:
 
 
 def affinity_mask(affinity: RequiredNodeAffinity, view: NodeView) -> Mask:
-    """Which nodes a pod's nodeSelector and required node affinity admit, decided once per distinct label value."""
+    """Return a mask of the nodes that match nodeSelector and required affinity, evaluating each label value once."""
     admitted = np.ones(len(view), np.bool_)
     if affinity.selector is not None:
         admitted &= _selector_mask(affinity.selector, view)
@@ -104,7 +104,7 @@ def _term_mask(term: Term, view: NodeView) -> Mask:
 
 
 def _field_values(field: FieldRequirement, view: NodeView) -> Mask:
-    """Which nodes have the value that is asked about; fields other than the name count as empty."""
+    """Return a mask of the nodes whose field has the given value. Fields other than the name are empty."""
     if field.key != "metadata.name":
         return np.full(len(view), field.value == "", np.bool_)
     named = np.zeros(view.table.size, np.bool_)

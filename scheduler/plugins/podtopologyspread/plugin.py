@@ -1,4 +1,4 @@
-"""The plugin: its extension points (pkg/scheduler/framework/plugins/podtopologyspread/plugin.go)."""
+"""The PodTopologySpread plugin (pkg/scheduler/framework/plugins/podtopologyspread/plugin.go)."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 import numpy as np
 
+from scheduler.api.kinds import built_in
 from scheduler.api.selectors import SelectorError
 from scheduler.api.tolerations import COMPARISONS
 from scheduler.config.args.pod_topology_spread import SYSTEM_DEFAULTING, PodTopologySpreadArgs
@@ -29,7 +30,7 @@ from scheduler.plugins.podtopologyspread.constraints import (
     compile_constraints,
 )
 from scheduler.plugins.podtopologyspread.counts import SpreadCounts
-from scheduler.plugins.podtopologyspread.default_selector import default_selector, selector_version
+from scheduler.plugins.podtopologyspread.default_selector import ServiceIndex, default_selector, selector_version
 from scheduler.plugins.podtopologyspread.filtering import MISSING_LABEL, TOO_SKEWED, spread_codes
 
 if TYPE_CHECKING:
@@ -50,16 +51,18 @@ _STATUSES: Final = {TOO_SKEWED: unschedulable(REASON_CONSTRAINTS), MISSING_LABEL
 
 
 class _Compiled(msgspec.Struct, frozen=True):
-    """What is kept on a shape: the counts of its constraints (None if it has none), as of some version."""
+    """A shape's cached counts (None without constraints), valid for one version of the default selector."""
 
     version: Hashable
     counts: SpreadCounts | None
 
 
 class PodTopologySpread(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugin, EnqueueExtensions):
-    """Bounds (DoNotSchedule) or weighs (ScheduleAnyway) how unevenly pods are spread over domains."""
+    """Filters (DoNotSchedule) or scores (ScheduleAnyway) nodes by the skew of matching pods over domains."""
 
     name = names.POD_TOPOLOGY_SPREAD
+    watches = built_in("Service", "ReplicationController", "ReplicaSet", "StatefulSet")
+    explainer_path = "scheduler.plugins.podtopologyspread.explain:PodTopologySpreadExplainer"
     sees_labels = False
     per_cycle = True
     normalizes = True
@@ -68,6 +71,7 @@ class PodTopologySpread(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlug
         self._system_defaults = args.defaulting_type == SYSTEM_DEFAULTING
         self._defaults = SYSTEM_DEFAULTS if self._system_defaults else args.default_constraints
         self._state = handle.state
+        self._services = ServiceIndex()
         self._match_label_keys = handle.feature_enabled(_MATCH_LABEL_KEYS)
         self._comparing = handle.feature_enabled(COMPARISONS)
         self._memo = {action: f"{self.name}/{action}/{args}" for action in (DO_NOT_SCHEDULE, SCHEDULE_ANYWAY)}
@@ -78,32 +82,32 @@ class PodTopologySpread(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlug
         """Skip pods without DoNotSchedule constraints."""
         try:
             counts = self._counts(cycle.shape, DO_NOT_SCHEDULE)
-        except SelectorError as problem:
-            return error(f"get constraints from pod: obtaining pod's hard topology spread constraints: {problem}")
+        except SelectorError as exc:
+            return error(f"get constraints from pod: obtaining pod's hard topology spread constraints: {exc}")
         if counts is None:
             return SKIP
         cycle.data[self._memo[DO_NOT_SCHEDULE]] = counts
         return None
 
-    def pre_filter_settled(self, cycle: Cycle) -> bool:
-        """Unless there may be constraints by default one day, which depend on services and the like."""
-        return self._are_settled(cycle.shape, DO_NOT_SCHEDULE)
+    def pre_filter_is_constant(self, cycle: Cycle) -> bool:
+        """Return True unless default constraints may apply, since those depend on Services and controllers."""
+        return self._are_constant(cycle.shape, DO_NOT_SCHEDULE)
 
     def filter(self, cycle: Cycle, nodes: NodeView) -> Codes:
-        """The first constraint that a node fails decides."""
+        """Return the code of the first constraint that each node violates."""
         counts = cycle.data.get(self._memo[DO_NOT_SCHEDULE])
         if counts is None:
             return np.ones(len(nodes), np.uint8)
         return spread_codes(counts, nodes, cycle.trial)
 
     def status(self, cycle: Cycle, code: int) -> Status:
-        """A missing label is beyond help by preemption; skew is not."""
+        """Return the status for a code. Preemption can resolve skew, but not a missing label."""
         if self.can_fail(cycle):
             return error(f'reading "PreFilter{self.name}" from cycleState: not found')
         return _STATUSES[code]
 
     def can_fail(self, cycle: Cycle) -> bool:
-        """Only without what PreFilter counts."""
+        """Return True only if PreFilter did not run."""
         return self._memo[DO_NOT_SCHEDULE] not in cycle.data
 
     # score
@@ -112,19 +116,19 @@ class PodTopologySpread(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlug
         """Skip pods without ScheduleAnyway constraints."""
         try:
             counts = self._counts(cycle.shape, SCHEDULE_ANYWAY)
-        except SelectorError as problem:
-            return error(f"calculating preScoreState: obtaining pod's soft topology spread constraints: {problem}")
+        except SelectorError as exc:
+            return error(f"calculating preScoreState: obtaining pod's soft topology spread constraints: {exc}")
         if counts is None:
             return SKIP
         cycle.data[self._memo[SCHEDULE_ANYWAY]] = scoring.prepare(counts, feasible)
         return None
 
-    def pre_score_settled(self, cycle: Cycle) -> bool:
-        """Of pods without such constraints, unless there may be some by default one day."""
-        return self._are_settled(cycle.shape, SCHEDULE_ANYWAY) and self._memo[SCHEDULE_ANYWAY] not in cycle.data
+    def pre_score_is_constant(self, cycle: Cycle) -> bool:
+        """Return True if the pod has no ScheduleAnyway constraints and no default ones can apply later."""
+        return self._are_constant(cycle.shape, SCHEDULE_ANYWAY) and self._memo[SCHEDULE_ANYWAY] not in cycle.data
 
     def score(self, cycle: Cycle, nodes: NodeView) -> Scores:
-        """Weighted counts of matching pods."""
+        """Score nodes by weighted counts of matching pods."""
         prepared = cycle.data.get(self._memo[SCHEDULE_ANYWAY])
         if prepared is None:
             raise PluginError(
@@ -134,22 +138,22 @@ class PodTopologySpread(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlug
         return scoring.raw_scores(prepared, nodes)
 
     def normalize(self, cycle: Cycle, scores: Scores) -> Scores:
-        """Fewer pods are better; ignored nodes get 0."""
+        """Scale scores to 0..100, so that fewer matching pods score higher. Ignored nodes get 0."""
         return scoring.normalized(cycle.data[self._memo[SCHEDULE_ANYWAY]].ignored, scores)
 
     def normalizer(self, cycle: Cycle) -> Callable[[Scores], Scores]:
-        """Knows which nodes are ignored."""
+        """Return the normalization function, bound to this cycle's ignored nodes."""
         return partial(scoring.normalized, cycle.data[self._memo[SCHEDULE_ANYWAY]].ignored)
 
-    # what belongs to a shape
+    # per-shape state
 
     def counted(self, cycle: Cycle) -> SpreadCounts | None:
-        """What Filter goes by in this cycle, for whoever explains it; None if it has nothing to say."""
+        """Return the counts that Filter uses in this cycle, for explanations; None if there are none."""
         found: SpreadCounts | None = cycle.data.get(self._memo[DO_NOT_SCHEDULE])
         return found
 
     def constraints(self, shape: PodShape, action: str) -> tuple[Constraint, ...]:
-        """The pod's constraints of one kind, or the default ones if it has none and something selects its like.
+        """Return the pod's constraints for `action`, or the defaults if it has none but has a default selector.
 
         Raises SelectorError where a selector does not parse.
         """
@@ -159,11 +163,11 @@ class PodTopologySpread(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlug
         defaults = compile_constraints(self._defaults, shape.labels, action)
         if not defaults:
             return ()
-        selector = default_selector(shape, self._state.objects)
+        selector = default_selector(shape, self._state.objects, self._services)
         return () if selector.empty else tuple(constraint.selecting(selector) for constraint in defaults)
 
-    def _are_settled(self, shape: PodShape, action: str) -> bool:
-        """Whether the constraints of this kind are the same for good."""
+    def _are_constant(self, shape: PodShape, action: str) -> bool:
+        """Return whether the constraints for `action` are constant for the shape."""
         if shape.pod.spec.topology_spread_constraints:
             return True
         return all(constraint.when_unsatisfiable != action for constraint in self._defaults)
@@ -172,7 +176,7 @@ class PodTopologySpread(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlug
         own = shape.pod.spec.topology_spread_constraints
         version = None if own or not self._defaults else selector_version(shape, self._state.objects)
         key = self._memo[action]
-        found: _Compiled | None = shape.memo.get(key)
+        found: _Compiled | None = shape.shared_memo.get(key)
         if found is None or found.version != version:
             counts = found.counts if found is not None else None
             constraints = self.constraints(shape, action)
@@ -183,13 +187,13 @@ class PodTopologySpread(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlug
                 counts = SpreadCounts(
                     self._state, shape, constraints, require_all=require_all, comparing=self._comparing
                 )
-            found = shape.memo[key] = _Compiled(version, counts)
+            found = shape.shared_memo[key] = _Compiled(version, counts)
         return found.counts
 
     # events
 
     def events_to_register(self) -> Sequence[EventHint]:
-        """Assigned pods, the pod's own labels and tolerations, and nodes."""
+        """Register for changes to assigned pods, the pod's own labels and tolerations, and nodes."""
         return hints.events(self._hard)
 
     def _hard(self, shape: Any) -> tuple[Constraint, ...]:
@@ -197,5 +201,5 @@ class PodTopologySpread(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlug
 
 
 def make(args: Any, handle: Handle) -> PodTopologySpread:
-    """The plugin with its arguments; None means the defaults."""
+    """Create the plugin. If `args` is None, use the defaults."""
     return PodTopologySpread(args if args is not None else PodTopologySpreadArgs(), handle)

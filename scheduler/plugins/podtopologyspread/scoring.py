@@ -1,4 +1,4 @@
-"""How well a node keeps the pods of the ScheduleAnyway constraints apart.
+"""Scores nodes by ScheduleAnyway constraints.
 
 Source: pkg/scheduler/framework/plugins/podtopologyspread/scoring.go.
 """
@@ -27,7 +27,7 @@ MAX_NODE_SCORE: Final = 100
 
 
 class SpreadScoring(NamedTuple):
-    """What PreScore hands on: the weight of each constraint, and which feasible nodes are ignored (None: none)."""
+    """The PreScore state: each constraint's weight, and a mask of the ignored feasible nodes, if any."""
 
     counts: SpreadCounts
     weights: list[float]
@@ -35,7 +35,7 @@ class SpreadScoring(NamedTuple):
 
 
 class _Prepared(NamedTuple):
-    """What was found for these rows; it holds until a label that matters changes, by the versions of its column."""
+    """The cached PreScore result for these rows, valid while the versions of the label columns are unchanged."""
 
     rows: Rows
     versions: list[int]
@@ -54,7 +54,7 @@ def prepare(counts: SpreadCounts, feasible: NodeView) -> SpreadScoring:
 
 
 def _same(these: Rows, those: Rows) -> bool:
-    """Whether these are the same rows, as far as that can be seen at once."""
+    """Return whether a constant-time check shows that the rows are the same."""
     if isinstance(these, slice) or isinstance(those, slice):
         return isinstance(these, slice) and isinstance(those, slice) and these == those
     return these is those and not these.flags.writeable
@@ -81,7 +81,7 @@ def _prepared(counts: SpreadCounts, feasible: NodeView) -> tuple[list[float], Ma
 
 
 def raw_scores(scoring: SpreadScoring, nodes: NodeView) -> Int64s:
-    """int64, one a feasible node: the weighted counts of its domains, summed in the order of the constraints.
+    """Return an int64 per feasible node: the weighted counts of its domains, summed in constraint order.
 
     For kubernetes.io/hostname the node's own pods count, whatever the inclusion policies say.
     """
@@ -108,7 +108,7 @@ def raw_scores(scoring: SpreadScoring, nodes: NodeView) -> Int64s:
 
 
 def normalized(ignored: Mask | None, scores: Int64s) -> Int64s:
-    """int64 in 0..100: the fewer, the better; 0 for ignored nodes."""
+    """Scale scores to 0..100, so that fewer matching pods score higher. Ignored nodes get 0."""
     considered = scores if ignored is None else scores[~ignored]
     if not len(considered):
         return np.zeros(len(scores), np.int64)
@@ -124,7 +124,7 @@ def normalized(ignored: Mask | None, scores: Int64s) -> Int64s:
 
 
 def _distinct_values(item: CountedConstraint, ids: npt.NDArray[np.intp]) -> int:
-    """How many values the nodes with these ids have; no label counts like an empty value."""
+    """Return the number of distinct label values, treating a missing label as the empty value."""
     seen = np.zeros(len(item.column.values), np.bool_)
     seen[ids] = True
     empty = item.column.index.get("", 0)
@@ -135,7 +135,7 @@ def _distinct_values(item: CountedConstraint, ids: npt.NDArray[np.intp]) -> int:
 
 
 def _with_unlabelled(item: CountedConstraint, size: int) -> Int64s:
-    """The sums over domains, where the domain of the empty value also has the pods on nodes without the label."""
+    """Return the sums by domain, counting pods on unlabelled nodes under the empty value."""
     sums = item.sums(size)
     empty = item.column.index.get("", 0)
     if not empty:
@@ -149,9 +149,9 @@ def _with_unlabelled(item: CountedConstraint, size: int) -> Int64s:
 
 
 def _rounded(values: Floats) -> Int64s:
-    """Half away from zero (Go's math.Round), for values that are 0 or at least ln(2), as all sums of weights are.
+    """Round half away from zero, like Go's math.Round. Values must be 0 or at least ln(2), as sums of weights are.
 
-    Nothing but 0.49999999999999994 is rounded the wrong way by adding a half.
+    Adding 0.5 gives the wrong result only for 0.49999999999999994.
     """
     whole: Int64s = np.floor(values + 0.5).astype(np.int64)
     return whole
@@ -165,7 +165,7 @@ _EVEN: Final = (3.999999999940941908e-01, 2.222219843214978396e-01, 1.5313837699
 
 @functools.lru_cache(maxsize=1024)
 def natural_logarithm(x: float) -> float:
-    """ln(x) for x > 0, to the last bit as Go has it; the C library's differs there for one number in eighty.
+    """Return ln(x) for x > 0, bit-identical to Go. The C library differs in the last bit for one input in eighty.
 
     With s = f/(2+f), ln(1+f) = 2s + s*R(s^2), R being a polynomial (FreeBSD's e_log.c, Go's math.Log).
     """

@@ -1,4 +1,4 @@
-"""Volumes and claims as they are, or as decisions that are under way have them.
+"""The assume cache of volumes and claims: stored objects overlaid with in-flight bindings.
 
 Source: pkg/scheduler/framework/plugins/volumebinding/{assume_cache,binder}.go.
 """
@@ -33,17 +33,17 @@ class AssumedVolumes:
         self._by_class: dict[str, list[PersistentVolume]] = {}
 
     def claim(self, namespace: str, name: str) -> PersistentVolumeClaim | None:
-        """A claim, as assumed where it is."""
+        """Return a claim, preferring its assumed version."""
         found: PersistentVolumeClaim | None = self._assumed.get(CLAIM, namespace, name)
         return found
 
     def volume(self, name: str) -> PersistentVolume | None:
-        """A volume, as assumed where it is."""
+        """Return a volume, preferring its assumed version."""
         found: PersistentVolume | None = self._assumed.get(VOLUME, "", name)
         return found
 
     def of_class(self, name: str) -> Iterable[PersistentVolume]:
-        """The volumes of a StorageClass ("" for those without), the smallest first, as assumed where they are."""
+        """Return the volumes of a StorageClass ("" for no class), smallest first, preferring assumed versions."""
         version = self._objects.version(VOLUME)
         if version != self._version:
             self._by_class = {}
@@ -55,30 +55,30 @@ class AssumedVolumes:
         return (self._assumed.over(VOLUME, volume) for volume in self._by_class.get(name, ()))
 
     def stored_claim(self, namespace: str, name: str) -> PersistentVolumeClaim | None:
-        """A claim as the API server has it."""
+        """Return a claim as stored by the API server."""
         found: PersistentVolumeClaim | None = self._objects.get(CLAIM, namespace, name)
         return found
 
     def stored_volume(self, name: str) -> PersistentVolume | None:
-        """A volume as the API server has it."""
+        """Return a volume as stored by the API server."""
         found: PersistentVolume | None = self._objects.get(VOLUME, "", name)
         return found
 
     def bind(self, volume: PersistentVolume, claim: PersistentVolumeClaim) -> PersistentVolume:
-        """Assume that the volume is reserved for the claim; the volume like that. Raises OutOfSyncError."""
+        """Assume that the volume is reserved for the claim, and return the updated volume. Raises OutOfSyncError."""
         reserved = reserved_for(volume, claim)
         if reserved is not volume:
             self._assumed.assume(VOLUME, reserved)
         return reserved
 
     def provision(self, claim: PersistentVolumeClaim, node: str) -> PersistentVolumeClaim:
-        """Assume that a volume for the claim is to be made for a node; the claim like that. Raises OutOfSyncError."""
+        """Assume that the claim is provisioned for the node, and return the updated claim. Raises OutOfSyncError."""
         annotated = annotate(claim, {SELECTED_NODE: node})
         self._assumed.assume(CLAIM, annotated)
         return annotated
 
     def revert(self, volumes: Iterable[PersistentVolume], claims: Iterable[PersistentVolumeClaim]) -> None:
-        """Take assumptions back."""
+        """Revert the assumed volumes and claims."""
         for volume in volumes:
             self._assumed.restore(VOLUME, volume)
         for claim in claims:
@@ -86,19 +86,19 @@ class AssumedVolumes:
 
 
 def capacity_of(volume: PersistentVolume) -> Quantity:
-    """How large a volume is."""
+    """Return a volume's storage capacity."""
     text = volume.spec.capacity.get("storage")
     return ZERO if text is None else parse(text)
 
 
 def request_of(claim: PersistentVolumeClaim) -> Quantity:
-    """How much a claim asks for, 0 if it does not say."""
+    """Return a claim's storage request, or 0 if it has none."""
     text = claim.spec.resources.requests.get("storage")
     return ZERO if text is None else parse(text)
 
 
 def reserved_for(volume: PersistentVolume, claim: PersistentVolumeClaim) -> PersistentVolume:
-    """The volume with its reference to the claim (GetBindVolumeToClaim); itself if it has that already."""
+    """Return the volume with claimRef set (GetBindVolumeToClaim); the same object if it is set already."""
     meta, reference = claim.metadata, volume.spec.claim_ref
     new = volume
     if reference is None or (reference.name, reference.namespace, reference.uid) != (
@@ -122,6 +122,6 @@ def reserved_for(volume: PersistentVolume, claim: PersistentVolumeClaim) -> Pers
 
 
 def annotate(claim: PersistentVolumeClaim, annotations: Mapping[str, str]) -> PersistentVolumeClaim:
-    """The claim with further annotations."""
+    """Return a copy of the claim with the annotations added."""
     merged = {**claim.metadata.annotations, **annotations}
     return replace(claim, metadata=replace(claim.metadata, annotations=merged))

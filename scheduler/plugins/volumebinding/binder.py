@@ -1,4 +1,4 @@
-"""What a pod's claims come to on each node (volumebinding/binder.go, FindPodVolumes)."""
+"""Finds volumes for a pod's claims on each node (volumebinding/binder.go, FindPodVolumes)."""
 
 from __future__ import annotations
 
@@ -33,21 +33,21 @@ BIND_CONFLICT: Final = 2
 NO_SPACE: Final = 4
 VOLUME_MISSING: Final = 8
 FIRST_ERROR: Final = 16
-"""Codes below are sums of the four; from here on they count errors."""
+"""Lower codes combine the four bits above. Codes from this one on identify errors."""
 
 
 class PodVolumes(msgspec.Struct, frozen=True):
-    """What is to be done for a pod on one node: volumes to reserve for claims, claims to make volumes for."""
+    """The plan for a pod on one node: static bindings, and claims to provision dynamically."""
 
     static: tuple[tuple[PersistentVolumeClaim, PersistentVolume], ...] = ()
     dynamic: tuple[tuple[PersistentVolumeClaim, CSIStorageCapacity | None], ...] = ()
 
 
 class Findings:
-    """What has been found out for one pod, node by node.
+    """The per-node results for one pod.
 
-    `static` and `dynamic` have a part for each claim and each time that nodes were looked at; of the parts of one claim
-    all but one are silent about a node. `errors` are the texts of the codes from FIRST_ERROR on.
+    `static` and `dynamic` have one entry per claim and evaluation pass. At most one of a claim's entries covers a given
+    node. `errors` holds the messages for the codes from FIRST_ERROR on.
     """
 
     __slots__ = ("claims", "codes", "dynamic", "errors", "known", "static")
@@ -61,27 +61,27 @@ class Findings:
         self.known: Mask = np.zeros(size, np.bool_)
 
     def fits(self, row: int) -> bool:
-        """Whether a node was looked at and does."""
+        """Return whether the node was evaluated and is feasible."""
         return bool(self.known[row]) and not self.codes[row]
 
     def on(self, row: int) -> PodVolumes:
-        """The plan for a node that does."""
+        """Return the plan for a feasible node."""
         static = [(part.claim, volume) for part in self.static if (volume := part.on(row)) is not None]
         dynamic = [(part.claim, part.capacity(row)) for part in self.dynamic if part.made[row]]
         return PodVolumes(tuple(static), tuple(dynamic))
 
     @property
     def failed(self) -> int:
-        """How many of the nodes could not be looked at for an error."""
+        """The number of nodes whose evaluation failed with an error."""
         return int(np.count_nonzero(self.codes >= FIRST_ERROR)) if self.errors else 0
 
     def key(self, row: int) -> tuple[int, ...]:
-        """Equal for nodes with the same plan."""
+        """Return a key that is equal for nodes with the same plan."""
         static = [int(part.picked[row]) for part in self.static]
         return (*static, *(int(part.picked[row]) if part.made[row] else NONE - 1 for part in self.dynamic))
 
     def error(self, text: str) -> int:
-        """The code of an error."""
+        """Return the code of an error."""
         if text not in self.errors:
             self.errors.append(text)
         return FIRST_ERROR + self.errors.index(text)
@@ -95,11 +95,10 @@ class VolumeBinder:
         self._volumes = volumes
         self._topology = topology
 
-    def look_at(self, findings: Findings, rows: slice | Rows) -> None:
-        """Find out about rows, if that has not been done.
+    def evaluate(self, findings: Findings, rows: slice | Rows) -> None:
+        """Evaluate the rows that have no result yet.
 
-        Where more nodes are asked for after a first look, all the rest is looked at: whoever asks (preemption) will
-        ask about each of them.
+        A second pass evaluates all remaining nodes, because its caller (preemption) will request each of them.
         """
         known = findings.known
         if known[rows].all():
@@ -117,7 +116,7 @@ class VolumeBinder:
         known |= wanted
 
     def _check_bound(self, findings: Findings, rows: Mask) -> Mask:
-        """Volumes that claims are bound to must exist, and be within reach; the rows without an error."""
+        """Check that the volumes of bound claims exist and are reachable; return the rows without an error."""
         codes, left, failed = findings.codes, rows.copy(), np.zeros(len(rows), np.bool_)
         for claim in findings.claims.bound:
             volume = self._volumes.volume(claim.spec.volume_name)
@@ -132,8 +131,8 @@ class VolumeBinder:
                 if migrated.any():
                     try:
                         left &= ~self._beyond_reach(findings, translated(volume, plugin), migrated)
-                    except MigrationError as problem:
-                        codes[migrated] = findings.error(f"could not translate pv: {problem}")
+                    except MigrationError as exc:
+                        codes[migrated] = findings.error(f"could not translate pv: {exc}")
                         failed |= migrated
                         left &= ~migrated
                 left &= ~self._beyond_reach(findings, volume, left & ~migrated)
@@ -142,7 +141,7 @@ class VolumeBinder:
         return rows & ~failed
 
     def _beyond_reach(self, findings: Findings, volume: PersistentVolume, rows: Mask) -> Mask:
-        """Those of the rows that a volume can't be reached from, which are marked so."""
+        """Mark and return the rows that fail the volume's node affinity."""
         reachable = self._topology.of_volume(volume)
         if reachable is None:
             return np.zeros(len(rows), np.bool_)
@@ -152,7 +151,7 @@ class VolumeBinder:
         return beyond
 
     def _of_selected_node(self, findings: Findings, rows: Mask) -> Mask:
-        """The rows left where volumes are already being made for a certain node."""
+        """Restrict the rows to the selected node of any claim that is already being provisioned."""
         left = rows.copy()
         for claim in findings.claims.delayed:
             selected = claim.metadata.annotations.get(SELECTED_NODE)
@@ -166,15 +165,15 @@ class VolumeBinder:
         return left
 
     def _find(self, findings: Findings, rows: Mask) -> None:
-        """Existing volumes for the claims first; whatever has no match is to be made."""
+        """Match claims to existing volumes, then plan provisioning for the unmatched ones."""
         delayed = findings.claims.delayed
         pending = [(claim, rows) for claim in delayed if SELECTED_NODE in claim.metadata.annotations]
         chosen: list[Choices] = []
         for claim in claims_by_size(claim for claim in delayed if SELECTED_NODE not in claim.metadata.annotations):
             try:
                 choices = choose(claim, self._volumes.of_class(class_of_claim(claim)), rows, chosen, self._topology)
-            except MatchError as problem:
-                findings.codes[rows] = findings.error(str(problem))
+            except MatchError as exc:
+                findings.codes[rows] = findings.error(str(exc))
                 return
             chosen.append(choices)
             pending.append((claim, rows & (choices.picked == NONE)))
@@ -189,8 +188,8 @@ class VolumeBinder:
                 continue
             try:
                 part = provision(claim, here, self._state.objects, self._topology)
-            except ProvisionError as problem:
-                findings.codes[here] = findings.error(str(problem))
+            except ProvisionError as exc:
+                findings.codes[here] = findings.error(str(exc))
                 left &= ~here
                 continue
             findings.codes[part.elsewhere] |= BIND_CONFLICT

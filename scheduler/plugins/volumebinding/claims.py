@@ -1,4 +1,4 @@
-"""A pod's claims before any node is looked at: which are bound, which follow the pod, which should be bound by now.
+"""Classifies a pod's claims as bound, unbound with delayed binding, or unbound with immediate binding.
 
 Source: pkg/scheduler/framework/plugins/volumebinding/{volume_binding,binder}.go, podHasPVCs and GetPodVolumeClaims.
 """
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 
 
 class ClassError(ValueError):
-    """A StorageClass does not say how its claims are bound."""
+    """A StorageClass has no volumeBindingMode."""
 
 
 class PodClaims(msgspec.Struct, frozen=True):
@@ -44,7 +44,7 @@ class PodClaims(msgspec.Struct, frozen=True):
 
 
 def problem_of(pod: PodInfo, objects: ObjectStore) -> str:
-    """Why the pod's claims keep it from being placed anywhere; "" if they don't."""
+    """Return why the pod's claims make it unschedulable on every node, or ""."""
     for volume, name in claim_names(pod):
         claim: PersistentVolumeClaim | None = objects.get("PersistentVolumeClaim", pod.namespace, name)
         if claim is None:
@@ -64,7 +64,7 @@ def problem_of(pod: PodInfo, objects: ObjectStore) -> str:
 
 
 def pod_claims(pod: PodInfo, volumes: AssumedVolumes, objects: ObjectStore) -> PodClaims:
-    """The claims of a pod for which `problem_of` has found no problem. Raises ClassError."""
+    """Classify the claims of a pod that passed `problem_of`. Raises ClassError."""
     bound, delayed, immediate = [], [], []
     for _, name in claim_names(pod):
         claim = volumes.claim(pod.namespace, name)
@@ -79,7 +79,7 @@ def pod_claims(pod: PodInfo, volumes: AssumedVolumes, objects: ObjectStore) -> P
 
 
 def claim_names(pod: PodInfo) -> Iterator[tuple[Volume, str]]:
-    """Volumes with a claim behind them, and its name."""
+    """Yield each volume that uses a claim, with the claim's name."""
     for volume in pod.shape.pod.spec.volumes:
         name = claim_name(volume, pod.name)
         if name is not None:
@@ -87,7 +87,7 @@ def claim_names(pod: PodInfo) -> Iterator[tuple[Volume, str]]:
 
 
 def _waits(claim: PersistentVolumeClaim, objects: ObjectStore) -> bool:
-    """Whether the claim's class binds when the first pod is placed. A missing class binds at once."""
+    """Return whether the claim's class is WaitForFirstConsumer. A missing class means immediate binding."""
     name = class_of_claim(claim)
     storage_class: StorageClass | None = objects.get("StorageClass", "", name) if name else None
     if storage_class is None:

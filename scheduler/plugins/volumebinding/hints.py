@@ -1,4 +1,4 @@
-"""Which events may help a pod that VolumeBinding rejected (volumebinding/volume_binding.go, isSchedulableAfter*)."""
+"""Queueing hints for VolumeBinding (volumebinding/volume_binding.go, isSchedulableAfter*)."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ if TYPE_CHECKING:
 
 
 def after_class_change(pod: PodInfo, old: StorageClass | None, new: StorageClass) -> QueueingHint:
-    """The class is new, or allows other topologies."""
+    """Requeue if the class is new or its allowed topologies changed."""
     del pod
     return _queue_if(old is None or old.allowed_topologies != new.allowed_topologies)
 
 
 def after_claim_change(pod: PodInfo, old: PersistentVolumeClaim | None, new: PersistentVolumeClaim) -> QueueingHint:
-    """The claim is one of the pod's, be it that of an ephemeral volume."""
+    """Requeue if the pod uses the claim, directly or through an ephemeral volume."""
     del old
     if new.metadata.namespace != pod.namespace:
         return QueueingHint.SKIP
@@ -29,13 +29,13 @@ def after_claim_change(pod: PodInfo, old: PersistentVolumeClaim | None, new: Per
 
 
 def after_csi_node_change(pod: PodInfo, old: CSINode | None, new: CSINode) -> QueueingHint:
-    """The CSINode is new, or other in-tree plugins are migrated on the node."""
+    """Requeue if the CSINode is new or its list of migrated plugins changed."""
     del pod
     return _queue_if(old is None or _migrated(old) != _migrated(new))
 
 
 def after_csi_driver_update(pod: PodInfo, old: CSIDriver, new: CSIDriver) -> QueueingHint:
-    """The pod has an inline volume of the driver, whose capacity no longer counts."""
+    """Requeue if the driver disabled capacity tracking and the pod has an inline volume of that driver."""
     stopped = bool(old.spec.storage_capacity) and not new.spec.storage_capacity
     if not stopped:
         return QueueingHint.SKIP
@@ -44,7 +44,7 @@ def after_csi_driver_update(pod: PodInfo, old: CSIDriver, new: CSIDriver) -> Que
 
 
 def after_capacity_change(pod: PodInfo, old: CSIStorageCapacity | None, new: CSIStorageCapacity) -> QueueingHint:
-    """The capacity is new, or larger volumes fit than before."""
+    """Requeue if the capacity is new or its volume size limit increased."""
     del pod
     if old is None:
         return QueueingHint.QUEUE

@@ -1,4 +1,4 @@
-"""Which existing volume each claim would be bound to on each node.
+"""Matches each claim to an existing volume on each node.
 
 Source: pkg/scheduler/framework/plugins/volumebinding/binder.go (findMatchingVolumes) and
 k8s.io/component-helpers/storage/volume/pv_helpers.go (FindMatchingVolume).
@@ -13,7 +13,7 @@ import numpy.typing as npt
 
 from scheduler.api.claims import is_bound_to
 from scheduler.api.selectors import Selector, SelectorError, compile_label_selector
-from scheduler.framework.sort_slice import sort_slice
+from scheduler.api.sort_slice import sort_slice
 from scheduler.plugins.volumebinding.assumed import capacity_of, request_of
 
 if TYPE_CHECKING:
@@ -28,7 +28,7 @@ NONE: Final = -1
 
 
 class MatchError(ValueError):
-    """A claim can't be matched with anything."""
+    """A claim cannot be matched because its selector is invalid."""
 
 
 class Choices:
@@ -42,7 +42,7 @@ class Choices:
         self.picked: npt.NDArray[np.int32] = np.full(size, NONE, np.int32)
 
     def on(self, row: int) -> PersistentVolume | None:
-        """The volume on a row, if there is one."""
+        """Return the volume on a row, if there is one."""
         index = int(self.picked[row])
         return None if index == NONE else self.volumes[index]
 
@@ -54,10 +54,10 @@ def choose(
     before: Sequence[Choices],
     topology: Topology,
 ) -> Choices:
-    """The choices for a claim among volumes of its class, given smallest first.
+    """Choose a volume for the claim on each node. `volumes` are those of its class, smallest first.
 
-    A volume that is reserved for the claim is the only choice; else it is the smallest that fits and that no claim
-    `before` this one has taken on the same node. `rows` are those that matter, bool over all rows. Raises MatchError.
+    A volume pre-bound to the claim is the only choice. Otherwise the smallest suitable volume is chosen that no claim
+    in `before` uses on the same node. `rows` is a mask of the rows to evaluate. Raises MatchError.
     """
     choices = Choices(claim, len(rows))
     reserved, free = _candidates(claim, volumes)
@@ -88,26 +88,26 @@ def _taken(volume: PersistentVolume, other: Choices, here: npt.NDArray[np.intp])
 def _candidates(
     claim: PersistentVolumeClaim, volumes: Iterable[PersistentVolume]
 ) -> tuple[PersistentVolume | None, list[PersistentVolume]]:
-    """A volume that is reserved for the claim, and those that are free for it; nodes are not looked at here."""
+    """Return the volume pre-bound to the claim, if any, and the suitable free volumes, ignoring node affinity."""
     selector = None
     if claim.spec.selector is not None:
         try:
             selector = compile_label_selector(claim.spec.selector)
-        except SelectorError as problem:
+        except SelectorError as exc:
             key = f"{claim.metadata.namespace}/{claim.metadata.name}"
-            raise MatchError(f"error creating internal label selector for claim: {key}: {problem}") from problem
+            raise MatchError(f"error creating internal label selector for claim: {key}: {exc}") from exc
     reserved, free = None, []
     for volume in volumes:
         if volume.spec.claim_ref is not None:
-            if reserved is None and is_bound_to(volume, claim) and _suits(claim, volume):
+            if reserved is None and is_bound_to(volume, claim) and suits(claim, volume):
                 reserved = volume
-        elif volume.status.phase == "Available" and _suits(claim, volume) and _is_wanted(claim, volume, selector):
+        elif volume.status.phase == "Available" and suits(claim, volume) and _is_wanted(claim, volume, selector):
             free.append(volume)
     return reserved, free
 
 
-def _suits(claim: PersistentVolumeClaim, volume: PersistentVolume) -> bool:
-    """What is asked of reserved volumes as well."""
+def suits(claim: PersistentVolumeClaim, volume: PersistentVolume) -> bool:
+    """Check the requirements that apply to both pre-bound and free volumes."""
     ours, its = claim.spec, volume.spec
     return (
         not capacity_of(volume) < request_of(claim)
@@ -128,5 +128,5 @@ def _is_wanted(claim: PersistentVolumeClaim, volume: PersistentVolume, selector:
 
 
 def claims_by_size(claims: Iterable[PersistentVolumeClaim]) -> list[PersistentVolumeClaim]:
-    """The claims, the smallest first, so that large volumes are left for large claims."""
+    """Sort claims smallest first, so that large volumes are left for large claims."""
     return sort_slice(list(claims), request_of)

@@ -1,4 +1,4 @@
-"""The plugin: its extension points (pkg/scheduler/framework/plugins/volumebinding/volume_binding.go)."""
+"""The VolumeBinding plugin (pkg/scheduler/framework/plugins/volumebinding/volume_binding.go)."""
 
 from __future__ import annotations
 
@@ -7,10 +7,12 @@ from typing import TYPE_CHECKING, Any, Final
 import numpy as np
 
 from scheduler.api.claims import is_fully_bound
+from scheduler.api.kinds import built_in
 from scheduler.cache.assumed import OutOfSyncError
 from scheduler.config.args.volume_binding import VolumeBindingArgs
 from scheduler.config.features import FeatureGates
 from scheduler.framework import names
+from scheduler.framework.explain.interface import VolumePlanner
 from scheduler.framework.interface import (
     EnqueueExtensions,
     FilterPlugin,
@@ -60,7 +62,7 @@ _NOT_PREPARED: Final = "not found"
 
 
 class _State:
-    """What is kept of a pod from PreFilter on; `findings` is None for pods without claims."""
+    """The cycle state written by PreFilter. `findings` is None for pods without claims."""
 
     __slots__ = ("all_bound", "epoch", "findings", "reservation")
 
@@ -72,11 +74,23 @@ class _State:
 
 
 class VolumeBinding(
-    PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugin, ReservePlugin, PreBindPlugin, EnqueueExtensions
+    VolumePlanner,
+    PreFilterPlugin,
+    FilterPlugin,
+    PreScorePlugin,
+    ScorePlugin,
+    ReservePlugin,
+    PreBindPlugin,
+    EnqueueExtensions,
 ):
-    """Sends pods where their volumes are, or can be; reserves these, and has them bound before the pod is."""
+    """Finds nodes where a pod's volumes exist or can be provisioned, reserves them, and binds them before the pod."""
 
     name = names.VOLUME_BINDING
+    watches = built_in(
+        "PersistentVolumeClaim", "PersistentVolume", "StorageClass", "CSINode", "CSIDriver", "CSIStorageCapacity"
+    )
+    writes = tuple(kind.allow("patch") for kind in built_in("PersistentVolume", "PersistentVolumeClaim"))
+    explainer_path = "scheduler.plugins.volumebinding.explain:VolumeBindingExplainer"
     sees_labels = False
     hints_see_labels = False
     parallel = True
@@ -99,7 +113,7 @@ class VolumeBinding(
     # filter
 
     def pre_filter(self, cycle: Cycle) -> Status | None:
-        """Skip pods without claims; claims that are not to follow the pod must be bound by now."""
+        """Skip pods without claims, and reject pods with unbound immediate claims."""
         if not _has_claims(cycle.shape):
             cycle.data[self.name] = _State(None)
             return SKIP
@@ -117,12 +131,12 @@ class VolumeBinding(
         cycle.data[self.name] = _State(Findings(claims, cycle.nodes.size))
         return None
 
-    def pre_filter_settled(self, cycle: Cycle) -> bool:
-        """Of pods without claims, which can share what is kept of them: nothing in it will ever change twice."""
+    def pre_filter_is_constant(self, cycle: Cycle) -> bool:
+        """Return True for pods without claims. They can share one state, since each writes the same value to it."""
         return not _has_claims(cycle.shape)
 
     def filter(self, cycle: Cycle, nodes: NodeView) -> Codes | None:
-        """Volumes of bound claims first; then volumes for the others, found or made."""
+        """Check the volumes of bound claims, then match or plan to provision volumes for the others."""
         state: _State | None = cycle.data.get(self.name)
         if state is None:
             return np.full(len(nodes), FIRST_ERROR, np.uint32)
@@ -130,14 +144,14 @@ class VolumeBinding(
         if findings is None:
             return None
         before = findings.failed
-        self._binder.look_at(findings, nodes.rows)
+        self._binder.evaluate(findings, nodes.rows)
         if findings.failed > before:
             self._failures.labels("predicate").inc(findings.failed - before)
         codes = findings.codes[nodes.rows]
         return codes if codes.any() else None
 
     def status(self, cycle: Cycle, code: int) -> Status:
-        """All reasons at once, in kube-scheduler's order."""
+        """Return a status with all of the code's reasons, in kube-scheduler's order."""
         if code >= FIRST_ERROR:
             state: _State | None = cycle.data.get(self.name)
             errors = [_NOT_PREPARED] if state is None or state.findings is None else state.findings.errors
@@ -145,25 +159,25 @@ class VolumeBinding(
         return unresolvable(*(text for bit, text in REASONS.items() if code & bit))
 
     def can_fail(self, cycle: Cycle) -> bool:
-        """Only if something could not be looked up or read."""
+        """Return True only if a lookup or parse failed."""
         state: _State | None = cycle.data.get(self.name)
         return state is None or (state.findings is not None and bool(state.findings.errors))
 
     # score
 
     def pre_score(self, cycle: Cycle, feasible: NodeView) -> Status | None:
-        """Skips no pod, not even one without volumes, which gets 0 everywhere, unless there is no curve to score by."""
+        """Skip scoring only if no curve is configured. A pod without volumes scores 0 on every node."""
         del feasible
         if self._score is None:
             return SKIP
         return None if self.name in cycle.data else error(_NOT_PREPARED)
 
-    def pre_score_settled(self, cycle: Cycle) -> bool:
-        """Where there is no curve, or nothing to score by it."""
+    def pre_score_is_constant(self, cycle: Cycle) -> bool:
+        """Return True if no curve is configured or the pod has no claims."""
         return self._score is None or not _has_claims(cycle.shape)
 
     def score(self, cycle: Cycle, nodes: NodeView) -> Scores:
-        """How well the storage is used on the nodes that passed the filter."""
+        """Score feasible nodes by storage utilization."""
         state: _State | None = cycle.data.get(self.name)
         if state is None:
             raise PluginError(f'running Score plugins: plugin "{self.name}" failed with: {_NOT_PREPARED}')
@@ -182,22 +196,22 @@ class VolumeBinding(
         return scores
 
     def score_key(self, cycle: Cycle) -> Hashable:
-        """The same for all pods without claims."""
+        """Share one key among all pods without claims."""
         return None if _has_claims(cycle.shape) else ()
 
     def epoch(self, cycle: Cycle) -> Hashable:
-        """Nothing is kept of pods with volumes."""
+        """Return a new epoch in each cycle for pods with claims, so that their results are never reused."""
         state: _State | None = cycle.data.get(self.name)
         return None if state is None or state.findings is None else state.epoch
 
-    def epoch_settled(self, cycle: Cycle) -> bool:
-        """Of pods without claims."""
+    def epoch_is_constant(self, cycle: Cycle) -> bool:
+        """Return True for pods without claims."""
         return not _has_claims(cycle.shape)
 
     # reserve
 
     def reserve(self, cycle: Cycle, node: str) -> Status | None:
-        """Assume what is to be bound and made, so that no other pod is promised the same."""
+        """Assume the planned bindings and provisioning, so that no other pod gets the same volumes."""
         state: _State | None = cycle.data.get(self.name)
         if state is None:
             return error(_NOT_PREPARED)
@@ -211,22 +225,22 @@ class VolumeBinding(
                 reservation.volumes.append((claim, self._volumes.bind(volume, claim)))
             for claim, _ in plan.dynamic:
                 reservation.claims.append(self._volumes.provision(claim, node))
-        except OutOfSyncError as problem:
+        except OutOfSyncError as exc:
             reservation.revert(self._volumes)
             self._failures.labels("assume").inc()
-            return error(str(problem))
+            return error(str(exc))
         state.reservation = reservation
         return None
 
     def unreserve(self, cycle: Cycle, node: str) -> None:
-        """Take back what was assumed and has not come true."""
+        """Revert the assumptions that have not been confirmed."""
         del node
         state: _State | None = cycle.data.get(self.name)
         if state is not None and state.reservation is not None:
             state.reservation.revert(self._volumes)
 
     def planned(self, cycle: Cycle, node: str) -> dict[str, str]:
-        """What a node has for the pod: the names of claims with that of a volume, or "provision"."""
+        """Return the plan for a node: claim name -> volume name, or "provision"."""
         state: _State | None = cycle.data.get(self.name)
         plan = None if state is None else self._plan(state, node)
         if plan is None:
@@ -245,7 +259,7 @@ class VolumeBinding(
         return SKIP if state.all_bound else None
 
     async def pre_bind(self, cycle: Cycle, node: str) -> Status | None:
-        """Write what was reserved, and wait until it is bound."""
+        """Write the reserved volumes and claims, and wait until they are bound."""
         state: _State = cycle.data[self.name]
         if state.all_bound:
             return None
@@ -263,15 +277,15 @@ class VolumeBinding(
         try:
             await binding.run(self._changes, self._within)
             bound = True
-        except Exception as problem:
-            return error(str(problem))
+        except Exception as exc:
+            return error(str(exc))
         finally:
-            if not bound:  # also where the pod is preempted meanwhile
+            if not bound:  # includes a pod that was preempted meanwhile
                 self._failures.labels("bind").inc()
         return None
 
     def events_to_register(self) -> Sequence[EventHint]:
-        """Classes, claims, volumes, nodes, and what CSI drivers publish."""
+        """Register for changes to StorageClasses, claims, volumes, nodes and CSI objects."""
         return hints.EVENTS
 
     def _plan(self, state: _State, node: str) -> PodVolumes | None:
@@ -293,5 +307,5 @@ def _has_claims(shape: PodShape) -> bool:
 
 
 def make(args: Any, handle: Handle) -> VolumeBinding:
-    """The plugin with its arguments; None means the defaults."""
+    """Create the plugin. If `args` is None, use the defaults."""
     return VolumeBinding(args if args is not None else VolumeBindingArgs().defaulted(FeatureGates()), handle)

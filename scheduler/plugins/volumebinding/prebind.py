@@ -1,4 +1,4 @@
-"""Binding what was decided: write it, and wait until the volume controllers have done their part.
+"""Writes volume bindings and waits for the volume controllers to complete them.
 
 Source: pkg/scheduler/framework/plugins/volumebinding/binder.go, BindPodVolumes.
 """
@@ -23,15 +23,15 @@ if TYPE_CHECKING:
     from scheduler.plugins.volumebinding.assumed import AssumedVolumes
 
 _LONGEST_NAP: Final = 1.0
-"""Seconds after which everything is checked though no volume or claim has changed: the pod or node may be gone."""
+"""Seconds between checks when no volume or claim changes, since the pod or node may have been deleted."""
 
 
 class BindError(Exception):
-    """Volumes could not be bound; the pod must be scheduled anew."""
+    """Volumes could not be bound, so the pod must be rescheduled."""
 
 
 class Reservation:
-    """What was assumed for a pod: volumes with the claims that they are reserved for, and claims to be provisioned."""
+    """A pod's assumed objects: reserved volumes with their claims, and claims to provision."""
 
     __slots__ = ("claims", "volumes")
 
@@ -40,7 +40,7 @@ class Reservation:
         self.claims: list[PersistentVolumeClaim] = []
 
     def revert(self, assumed: AssumedVolumes) -> None:
-        """Take it back."""
+        """Revert the assumed volumes and claims."""
         assumed.revert((volume for _, volume in self.volumes), self.claims)
 
 
@@ -65,7 +65,7 @@ class VolumeBinding:
         self._writer = writer
 
     async def run(self, changes: ObjectChanges, within: float) -> None:
-        """Bind, `within` so many seconds. Raises BindError, or what the writer raises."""
+        """Bind the volumes, waiting at most `within` seconds. Raises BindError or the writer's exception."""
         await self._write()
         deadline = time.monotonic() + within
         while not self._is_done():
@@ -75,7 +75,7 @@ class VolumeBinding:
             await changes.wait(min(left, _LONGEST_NAP), self._names())
 
     def _names(self) -> set[Name]:
-        """The claims and volumes that matter, those included that claims have been bound to meanwhile."""
+        """Return the claims and volumes to watch, including volumes that the claims were bound to meanwhile."""
         reserved = self._reservation
         claims = [*(claim for claim, _ in reserved.volumes), *reserved.claims]
         names = {(claim.metadata.namespace, claim.metadata.name) for claim in claims}
@@ -84,7 +84,7 @@ class VolumeBinding:
         return names | {("", claim.spec.volume_name) for claim in stored if claim is not None}
 
     async def _write(self) -> None:
-        """Write volumes, then claims. What was not written is no longer assumed; what was stays written."""
+        """Write volumes, then claims. On failure, revert the unwritten assumptions; completed writes stay."""
         reservation = self._reservation
         volumes, claims = reservation.volumes, reservation.claims
         written_volumes = written_claims = 0
@@ -99,7 +99,7 @@ class VolumeBinding:
             self._volumes.revert((volume for _, volume in volumes[written_volumes:]), claims[written_claims:])
 
     def _is_done(self) -> bool:
-        """Whether all is bound; looks at what the API server has. Raises BindError if it never will be."""
+        """Return whether the stored objects are all bound. Raises BindError if binding cannot succeed."""
         row = self._state.nodes.rows.get(self._node)
         if row is None:
             raise _failed(f'failed to get node "{self._node}": node "{self._node}" not found')
@@ -139,19 +139,19 @@ class VolumeBinding:
         if stored.spec.volume_name:
             volume = self._volumes.stored_volume(stored.spec.volume_name)
             if volume is None:
-                return False  # not heard of yet
+                return False  # not in the cache yet
             self._check_reach(volume, node, "")
         return is_fully_bound(stored)
 
     def _check_reach(self, volume: PersistentVolume, node: Node, words: str) -> None:
-        """The node's labels may have changed, or a volume have been made elsewhere."""
+        """Recheck node affinity: the node's labels may have changed, or the volume was provisioned elsewhere."""
         plugin = in_tree_of(volume.spec)
         csi_node = self._state.objects.get("CSINode", "", self._node)
         if plugin is not None and plugin.migrated and is_migrated(plugin.plugin, csi_node):
             try:
                 volume = translated(volume, plugin)
-            except MigrationError as problem:
-                raise _failed(f"{words}could not translate pv: {problem}") from problem
+            except MigrationError as exc:
+                raise _failed(f"{words}could not translate pv: {exc}") from exc
         affinity = volume.spec.node_affinity
         if affinity is None or affinity.required is None:
             return
@@ -171,5 +171,5 @@ def _key(claim: PersistentVolumeClaim) -> str:
 def _is_older(
     stored: PersistentVolume | PersistentVolumeClaim, written: PersistentVolume | PersistentVolumeClaim
 ) -> bool:
-    """Whether what was written has not come back yet; resource versions are numbers that grow."""
+    """Return whether the cache has not seen the write yet, by comparing resource versions as numbers."""
     return int(stored.metadata.resource_version or 0) < int(written.metadata.resource_version or 0)

@@ -1,4 +1,4 @@
-"""Whether volumes can be made for claims: topology of the class, and free capacity where the driver publishes it.
+"""Checks whether claims can be provisioned, given the class's topology and the driver's published capacity.
 
 Source: pkg/scheduler/framework/plugins/volumebinding/binder.go, checkVolumeProvisions and hasEnoughCapacity.
 """
@@ -25,15 +25,15 @@ UNKNOWN: Final = -1
 
 
 class ProvisionError(ValueError):
-    """A claim has no class that a volume could be made of."""
+    """A claim has no StorageClass to provision from."""
 
 
 class Provision:
-    """What becomes of one claim on each node.
+    """The provisioning result for one claim on each node.
 
-    - `made`: bool over rows, where a volume is to be made.
-    - `elsewhere`, `full`: where that is not possible, for the class or for want of space.
-    - `picked`: int32 over rows, indexes into `capacities`, UNKNOWN where no capacity is published.
+    - `made`: a mask of the rows where a volume will be provisioned.
+    - `elsewhere`, `full`: masks of the rows rejected by the StorageClass, and for lack of capacity.
+    - `picked`: an int32 index into `capacities` per row; UNKNOWN where no capacity is published.
     """
 
     __slots__ = ("capacities", "claim", "elsewhere", "full", "made", "picked")
@@ -48,13 +48,13 @@ class Provision:
         self.picked: npt.NDArray[np.int32] = np.full(size, UNKNOWN, np.int32)
 
     def capacity(self, row: int) -> CSIStorageCapacity | None:
-        """What the volume on a row would be made from, where that is published."""
+        """Return the CSIStorageCapacity chosen for a row, if any."""
         index = int(self.picked[row])
         return None if index == UNKNOWN else self.capacities[index]
 
 
 def provision(claim: PersistentVolumeClaim, rows: Mask, objects: ObjectStore, topology: Topology) -> Provision:
-    """Look into making a volume for a claim on `rows` (bool over all rows, at least one). Raises ProvisionError."""
+    """Check provisioning for a claim on `rows`, a mask with at least one row set. Raises ProvisionError."""
     found = Provision(claim, rows)
     name = class_of_claim(claim)
     if not name:
@@ -79,13 +79,13 @@ def provision(claim: PersistentVolumeClaim, rows: Mask, objects: ObjectStore, to
 
 
 def limit(capacity: CSIStorageCapacity) -> int | None:
-    """The largest volume that a capacity allows in bytes, None if it does not say."""
+    """Return the largest volume size in bytes that a capacity allows, or None if it is unspecified."""
     text = capacity.maximum_volume_size if capacity.maximum_volume_size is not None else capacity.capacity
     return None if text is None else value(text)
 
 
 def is_bound_by_capacity(claim: PersistentVolumeClaim, storage_class: StorageClass, objects: ObjectStore) -> bool:
-    """Whether a claim says how much it wants, and the driver of its class publishes how much there is."""
+    """Return whether the claim requests storage and its class's driver publishes capacity."""
     if "storage" not in claim.spec.resources.requests:
         return False
     driver: CSIDriver | None = objects.get("CSIDriver", "", storage_class.provisioner)

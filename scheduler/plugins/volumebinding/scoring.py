@@ -1,4 +1,4 @@
-"""Nodes by how well the pod's volumes use the storage there (volumebinding/{volume_binding,scorer}.go)."""
+"""Scores nodes by storage utilization (volumebinding/{volume_binding,scorer}.go)."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 from scheduler.api.quantity import ZERO, parse
 from scheduler.config.args.scoring import MAX_CUSTOM_PRIORITY_SCORE
 from scheduler.framework.arithmetic import MAX_NODE_SCORE
-from scheduler.framework.broken_line import broken_line
+from scheduler.framework.vector.piecewise_linear import broken_line
 from scheduler.plugins.volumebinding.assumed import capacity_of, request_of
 
 if TYPE_CHECKING:
@@ -22,7 +22,7 @@ _SCALE: Final = MAX_NODE_SCORE // MAX_CUSTOM_PRIORITY_SCORE
 
 
 class _Storage:
-    """What is requested of the volumes of one class, and how large they are, in bytes."""
+    """The requested bytes and the capacity in bytes for one StorageClass."""
 
     __slots__ = ("capacity", "requested")
 
@@ -32,7 +32,7 @@ class _Storage:
 
 
 def scorer(shape: Sequence[UtilizationShapePoint]) -> Callable[[PodVolumes], int]:
-    """The score of a node from what is planned there: the mean over classes of the curve at their utilization."""
+    """Return a function that scores a plan: the mean, over StorageClasses, of the curve at their utilization."""
     curve = broken_line([(point.utilization, point.score * _SCALE) for point in shape])
 
     def of_class(storage: _Storage) -> int:
@@ -59,7 +59,7 @@ def _static(plan: PodVolumes) -> dict[str, _Storage]:
 
 
 def _dynamic(plan: PodVolumes) -> dict[str, _Storage]:
-    """Claims of one class draw on one capacity, so that is not added up."""
+    """Sum requests by class. Claims of one class share a capacity, so capacities are not summed."""
     classes: dict[str, _Storage] = {}
     for claim, capacity in plan.dynamic:
         if capacity is None:

@@ -1,7 +1,6 @@
-"""The rows that selectors of volumes, capacities and classes match, remembered while no node's labels change.
+"""Caches the rows that match the selectors of volumes, capacities and classes, until node labels change.
 
-A local volume is for one node, and there may be one for each: such selectors are looked up by their value rather than
-tried on all nodes.
+A cluster may have a local volume for every node, so such selectors use an index by label value instead of a scan.
 """
 
 from __future__ import annotations
@@ -16,7 +15,7 @@ from scheduler.api.nodeaffinity import compile_node_selector
 from scheduler.api.selectors import EQUALS, IN, Requirement, Selector, SelectorError, new_requirement
 from scheduler.cache.changes import Change
 from scheduler.cache.nodes import NodeView
-from scheduler.framework.node_match import LabelMatch
+from scheduler.framework.vector.node_match import LabelMatch
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Sequence
@@ -41,12 +40,12 @@ class _Index:
         self._starts = np.concatenate([[0], np.cumsum(np.bincount(ids, minlength=values))])
 
     def rows(self, identifier: int) -> Rows:
-        """The rows with this id."""
+        """Return the rows with this id."""
         return self._order[self._starts[identifier] : self._starts[identifier + 1]]
 
 
 class Topology:
-    """Selectors to rows."""
+    """Maps selectors to matching rows."""
 
     def __init__(self, state: ClusterState) -> None:
         self._state = state
@@ -59,7 +58,7 @@ class Topology:
         self._migrated_version = (-1, -1)
 
     def refresh(self) -> None:
-        """Forget what no longer holds; to be called once before a cycle asks."""
+        """Invalidate stale entries. Call once per cycle, before any lookup."""
         log = self._table.log
         if self._position >= 0:
             changed = log.rows(self._position, Change.NODE | Change.LABELS)
@@ -70,14 +69,14 @@ class Topology:
         self._position = log.end
 
     def of_volume(self, volume: PersistentVolume) -> Rows | None:
-        """Rows that a volume can be reached from (CheckNodeAffinity); None for all of them."""
+        """Return rows that a volume can be reached from (CheckNodeAffinity); None for all of them."""
         affinity = volume.spec.node_affinity
         if affinity is None or affinity.required is None:
             return None
         name = volume.metadata.name
         known = self._of_volume.get(name)
         if known is None or known[0] is not affinity:
-            # Fields are not looked at here.
+            # matchFields is ignored here.
             parts = [
                 self.selected(term.labels or Selector())
                 for term in compile_node_selector(affinity.required).terms
@@ -87,7 +86,7 @@ class Topology:
         return known[1]
 
     def allowed(self, terms: Sequence[TopologySelectorTerm]) -> Rows | None:
-        """Rows that a class's allowedTopologies admit (MatchTopologySelectorTerms); None for all of them."""
+        """Return rows that a class's allowedTopologies admit (MatchTopologySelectorTerms); None for all of them."""
         if not terms:
             return None
         parts = []
@@ -103,14 +102,14 @@ class Topology:
         return _union(parts)
 
     def selected(self, selector: Selector) -> Rows:
-        """Rows whose labels match a selector."""
+        """Return rows whose labels match a selector."""
         rows = self._known.get(selector)
         if rows is None:
             rows = self._known[selector] = self._find(selector)
         return rows
 
     def migrated(self, plugin: str) -> Rows:
-        """Rows whose CSINode says that an in-tree plugin is migrated there."""
+        """Return rows whose CSINode says that an in-tree plugin is migrated there."""
         version = (self._state.objects.version("CSINode"), self._table.version)
         if version != self._migrated_version:
             self._migrated, self._migrated_version = {}, version
@@ -151,7 +150,7 @@ class Topology:
 
 
 def is_migrated(plugin: str, csi_node: CSINode | None) -> bool:
-    """Whether a CSINode lists an in-tree plugin as migrated (isPluginMigratedToCSIOnNode)."""
+    """Return whether a CSINode lists an in-tree plugin as migrated (isPluginMigratedToCSIOnNode)."""
     if csi_node is None:
         return False
     return plugin in csi_node.metadata.annotations.get(MIGRATED_PLUGINS, "").split(",")

@@ -1,1 +1,1 @@
-"""VolumeRestrictions: volumes that not every pod may share."""
+"""VolumeRestrictions: enforce the limits on sharing volumes between pods."""

@@ -1,4 +1,4 @@
-"""Volumes written into pods that can't be on one node twice (volumerestrictions/volume_restrictions.go)."""
+"""Detects inline volumes that conflict on one node (volumerestrictions/volume_restrictions.go)."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ if TYPE_CHECKING:
 
 
 def conflict(wanted: Iterable[Volume], used: Iterable[Volume]) -> bool:
-    """Whether any of the wanted volumes is the same as one in use, and may not be shared with it."""
+    """Return whether any of the wanted volumes is the same as one in use, and may not be shared with it."""
     held = tuple(used)
     return any(_same(volume, other) for volume in wanted for other in held)
 
@@ -28,7 +28,7 @@ def _same_gce(a: Volume, b: Volume) -> bool:
 
 
 def _same_ebs(a: Volume, b: Volume) -> bool:
-    """An EBS volume is not shared even by those that only read."""
+    """Return whether both use the same EBS volume, which cannot be shared even read-only."""
     one, other = a.aws_elastic_block_store, b.aws_elastic_block_store
     return one is not None and other is not None and one.volume_id == other.volume_id
 
@@ -41,7 +41,7 @@ def _same_iscsi(a: Volume, b: Volume) -> bool:
 
 
 def _same_rbd(a: Volume, b: Volume) -> bool:
-    """The same image in the same pool, of clusters that have a monitor in common."""
+    """Return whether both use the same pool and image with a common monitor, unless both are read-only."""
     one, other = a.rbd, b.rbd
     if one is None or other is None:
         return False

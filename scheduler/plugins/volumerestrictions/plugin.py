@@ -1,4 +1,4 @@
-"""The plugin: its extension points (pkg/scheduler/framework/plugins/volumerestrictions/volume_restrictions.go)."""
+"""The VolumeRestrictions plugin (pkg/scheduler/framework/plugins/volumerestrictions/volume_restrictions.go)."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ import msgspec
 import numpy as np
 
 from scheduler.api.claims import claim_not_found
+from scheduler.api.kinds import built_in
 from scheduler.framework import names
 from scheduler.framework.events import ActionType, EventHint, EventResource, QueueingHint
 from scheduler.framework.interface import EnqueueExtensions, FilterPlugin, PreFilterPlugin
@@ -42,9 +43,9 @@ _STATUSES: Final = {
 
 
 class _Exclusive(msgspec.Struct, frozen=True):
-    """The pod's ReadWriteOncePod claims: how many are in use, and how often pods name one like them.
+    """The pod's ReadWriteOncePod claims, how many are in use, and how many references to their names exist.
 
-    Names are counted whatever the namespace, as kube-scheduler counts the pods that preemption takes away.
+    Names are counted across namespaces, as kube-scheduler does for the pods that preemption removes.
     """
 
     claims: frozenset[str]
@@ -52,21 +53,23 @@ class _Exclusive(msgspec.Struct, frozen=True):
     named: int
 
     def still_in_use(self, use: VolumeUse) -> bool:
-        """Whether a claim is in use after what has been tried since."""
+        """Return whether a claim is still in use after the dry run's changes."""
         return self.in_use + _named(self.claims, use) - self.named > 0
 
 
 class VolumeRestrictions(PreFilterPlugin, FilterPlugin, EnqueueExtensions):
-    """Keeps pods off disks and claims that others hold alone."""
+    """Rejects nodes where the pod would share a disk or claim that another pod holds exclusively."""
 
     name = names.VOLUME_RESTRICTIONS
+    watches = built_in("PersistentVolumeClaim")
+    explainer_path = "scheduler.plugins.volumerestrictions.explain:VolumeRestrictionsExplainer"
     sees_labels = False
     hints_see_labels = False
     per_cycle = True
     may_fail = True
 
     def pre_filter(self, cycle: Cycle) -> Status | None:
-        """Skip pods that want no such disk and whose ReadWriteOncePod claims are free; all claims must exist."""
+        """Skip pods that need no exclusive disk and whose ReadWriteOncePod claims are free. All claims must exist."""
         needs = cycle.shape.volumes
         if needs is None:
             return SKIP
@@ -86,12 +89,12 @@ class VolumeRestrictions(PreFilterPlugin, FilterPlugin, EnqueueExtensions):
         cycle.data[self.name] = _Exclusive(claims, in_use, _named(claims, use))
         return None
 
-    def pre_filter_settled(self, cycle: Cycle) -> bool:
-        """Of pods without volumes."""
+    def pre_filter_is_constant(self, cycle: Cycle) -> bool:
+        """Return True for pods without volumes."""
         return cycle.shape.volumes is None
 
     def filter(self, cycle: Cycle, nodes: NodeView) -> Codes | None:
-        """Disks first, node by node; then claims, which are in use everywhere or nowhere."""
+        """Check disk conflicts per node, then claim conflicts, which apply to every node."""
         state: _Exclusive | None = cycle.data.get(self.name)
         use = cycle.state.volumes
         if state is None:
@@ -106,18 +109,18 @@ class VolumeRestrictions(PreFilterPlugin, FilterPlugin, EnqueueExtensions):
         return codes if codes.any() else None
 
     def status(self, cycle: Cycle, code: int) -> Status:
-        """Both refusals end when the pod that is in the way goes."""
+        """Return the status for a code. Preemption can resolve both kinds of conflict."""
         del cycle
         return _STATUSES[code]
 
     def can_fail(self, cycle: Cycle) -> bool:
-        """Only without PreFilter."""
+        """Return True only if PreFilter did not run."""
         return self.name not in cycle.data
 
     # events
 
     def events_to_register(self) -> Sequence[EventHint]:
-        """Pods that go, new nodes, and claims that did not exist."""
+        """Register for pod deletions, node additions and new claims."""
         return [
             EventHint(EventResource.ASSIGNED_POD, ActionType.DELETE, self.after_pod_deletion),
             EventHint(EventResource.NODE, ActionType.ADD),
@@ -125,7 +128,7 @@ class VolumeRestrictions(PreFilterPlugin, FilterPlugin, EnqueueExtensions):
         ]
 
     def after_pod_deletion(self, pod: PodInfo, old: PodInfo, new: PodInfo | None) -> QueueingHint:
-        """The pod that went was of the same namespace and held a disk or a claim that this one wants."""
+        """Requeue if the deleted pod was in the same namespace and held a disk or claim that this pod needs."""
         del new
         mine, its = pod.shape.volumes, old.shape.volumes
         if pod.namespace != old.namespace or mine is None or its is None:
@@ -135,7 +138,7 @@ class VolumeRestrictions(PreFilterPlugin, FilterPlugin, EnqueueExtensions):
         return QueueingHint.SKIP
 
     def after_claim_added(self, pod: PodInfo, old: object, new: PersistentVolumeClaim) -> QueueingHint:
-        """The claim is one of the pod's."""
+        """Requeue if the pod uses the claim."""
         del old
         needs = pod.shape.volumes
         meta = new.metadata
@@ -148,7 +151,7 @@ def _named(claims: frozenset[str], use: VolumeUse) -> int:
 
 
 def _conflicting(needs: VolumeNeeds, use: VolumeUse, nodes: NodeView) -> Iterator[int]:
-    """Places in the view of nodes where another pod holds one of the wanted disks."""
+    """Yield the positions in the view of nodes where another pod holds a requested disk."""
     everything = isinstance(nodes.rows, slice)
     rows = ((row, row) for row in use.pods) if everything else enumerate(nodes.indices.tolist())
     for position, row in rows:
@@ -160,6 +163,6 @@ def _conflicting(needs: VolumeNeeds, use: VolumeUse, nodes: NodeView) -> Iterato
 
 
 def make(args: Any, handle: Handle) -> VolumeRestrictions:
-    """The plugin; it takes no arguments."""
+    """Create the plugin. It takes no arguments."""
     del args, handle
     return VolumeRestrictions()

@@ -1,1 +1,1 @@
-"""VolumeZone: pods go where the labels of their volumes say."""
+"""VolumeZone: restrict pods to the zones and regions in their volumes' labels."""

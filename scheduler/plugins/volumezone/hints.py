@@ -1,4 +1,4 @@
-"""Which events may help a pod that VolumeZone rejected (volumezone/volume_zone.go, isSchedulableAfter*)."""
+"""Queueing hints for VolumeZone (volumezone/volume_zone.go, isSchedulableAfter*)."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 from scheduler.api.claims import WAIT_FOR_FIRST_CONSUMER
 from scheduler.framework.events import ActionType, EventHint, EventResource, QueueingHint
-from scheduler.plugins.volumezone.topology import topologies
+from scheduler.framework.vector.volume_topology import topologies
 
 if TYPE_CHECKING:
     from scheduler.api.objects import PersistentVolume, PersistentVolumeClaim, StorageClass
@@ -14,20 +14,20 @@ if TYPE_CHECKING:
 
 
 def after_class_added(pod: PodInfo, old: StorageClass | None, new: StorageClass) -> QueueingHint:
-    """The class waits for the first consumer."""
+    """Requeue if the class is WaitForFirstConsumer."""
     del pod, old
     return _queue_if(new.volume_binding_mode == WAIT_FOR_FIRST_CONSUMER)
 
 
 def after_claim_change(pod: PodInfo, old: PersistentVolumeClaim | None, new: PersistentVolumeClaim) -> QueueingHint:
-    """The claim is one of the pod's."""
+    """Requeue if the pod uses the claim."""
     del old
     needs, meta = pod.shape.volumes, new.metadata
     return _queue_if(needs is not None and meta.namespace == pod.namespace and meta.name in needs.claims)
 
 
 def after_volume_change(pod: PodInfo, old: PersistentVolume | None, new: PersistentVolume) -> QueueingHint:
-    """The volume is new, or its labels name other zones."""
+    """Requeue if the volume is new or its topology labels changed."""
     del pod
     return _queue_if(old is None or topologies(old) != topologies(new))
 

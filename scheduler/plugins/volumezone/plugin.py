@@ -1,4 +1,4 @@
-"""The plugin: its extension points (pkg/scheduler/framework/plugins/volumezone/volume_zone.go)."""
+"""The VolumeZone plugin (pkg/scheduler/framework/plugins/volumezone/volume_zone.go)."""
 
 from __future__ import annotations
 
@@ -7,11 +7,12 @@ from typing import TYPE_CHECKING, Any, Final
 import numpy as np
 
 from scheduler.api.claims import WAIT_FOR_FIRST_CONSUMER, claim_not_found, class_of_claim
+from scheduler.api.kinds import built_in
 from scheduler.framework import names
 from scheduler.framework.interface import EnqueueExtensions, FilterPlugin, PreFilterPlugin
 from scheduler.framework.status import SKIP, Status, unresolvable
+from scheduler.framework.vector.volume_topology import KEYS, Topology, in_zone, topologies
 from scheduler.plugins.volumezone import hints
-from scheduler.plugins.volumezone.topology import KEYS, Topology, in_zone, topologies
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -34,6 +35,8 @@ class VolumeZone(PreFilterPlugin, FilterPlugin, EnqueueExtensions):
     """Keeps pods in the zones and regions that the labels of their bound volumes name."""
 
     name = names.VOLUME_ZONE
+    watches = built_in("PersistentVolumeClaim", "PersistentVolume", "StorageClass")
+    explainer_path = "scheduler.plugins.volumezone.explain:VolumeZoneExplainer"
     sees_labels = False
     hints_see_labels = False
     per_cycle = True
@@ -51,8 +54,8 @@ class VolumeZone(PreFilterPlugin, FilterPlugin, EnqueueExtensions):
         cycle.data[self.name] = found
         return None
 
-    def pre_filter_settled(self, cycle: Cycle) -> bool:
-        """Of pods without volumes."""
+    def pre_filter_is_constant(self, cycle: Cycle) -> bool:
+        """Return True for pods without volumes."""
         return cycle.shape.volumes is None
 
     def filter(self, cycle: Cycle, nodes: NodeView) -> Codes | None:
@@ -74,7 +77,7 @@ class VolumeZone(PreFilterPlugin, FilterPlugin, EnqueueExtensions):
         return elsewhere.view(np.uint8) if elsewhere.any() else None
 
     def status(self, cycle: Cycle, code: int) -> Status:
-        """Another zone, or what PreFilter would have said had it been asked."""
+        """Return the zone conflict, or the rejection that PreFilter would have returned had it run."""
         if code == _OTHER_ZONE:
             return unresolvable(REASON)
         refusal = _wanted(cycle)
@@ -82,12 +85,12 @@ class VolumeZone(PreFilterPlugin, FilterPlugin, EnqueueExtensions):
         return refusal
 
     def events_to_register(self) -> Sequence[EventHint]:
-        """Classes, nodes, claims and volumes."""
+        """Register for changes to StorageClasses, nodes, claims and volumes."""
         return hints.EVENTS
 
 
 def _wanted(cycle: Cycle) -> tuple[Topology, ...] | Status:
-    """Where the labels of the pod's volumes want it to be, or why it can't be placed."""
+    """Return the topologies that the pod's volumes require, or a rejection."""
     needs = cycle.shape.volumes
     assert needs is not None
     found: list[Topology] = []
@@ -112,7 +115,7 @@ def _wanted(cycle: Cycle) -> tuple[Topology, ...] | Status:
 
 
 def _unbound(claim: PersistentVolumeClaim, objects: ObjectStore) -> str:
-    """Why a claim without a volume keeps the pod from being placed; "" if the volume will follow the pod."""
+    """Return why an unbound claim makes the pod unschedulable, or "" if its binding is delayed."""
     class_name = class_of_claim(claim)
     if not class_name:
         return "PersistentVolumeClaim had no pv name and storageClass name"
@@ -125,6 +128,6 @@ def _unbound(claim: PersistentVolumeClaim, objects: ObjectStore) -> str:
 
 
 def make(args: Any, handle: Handle) -> VolumeZone:
-    """The plugin; it takes no arguments."""
+    """Create the plugin. It takes no arguments."""
     del args, handle
     return VolumeZone()

@@ -1,8 +1,8 @@
-"""Joins ES modules into one script, so that a document can carry them inline.
+"""Bundles ES modules into one inline script.
 
-The sources stay ordinary modules, which editors and browsers understand. They keep to a small part of the language's
-module syntax: every import names what it takes from a file of the same folder, on one line; every export is a
-declaration. A module becomes a function that is called once and gives what it exports, so that names stay its own.
+The sources are ordinary modules, limited to a subset of the syntax: imports are named, on one line and from the same
+directory, and exports are declarations. Each module becomes a function that runs once and returns its exports, so its
+names stay private.
 """
 
 from __future__ import annotations
@@ -68,7 +68,7 @@ def _body(name: str, text: str, exported: Mapping[str, list[str]], order: list[s
             exports.append(given[2])
             lines.append(given[1])
         elif re.match(r"(import|export)\b", line):
-            raise BundleError(f"{name}:{number}: this form can't be joined: {line}")
+            raise BundleError(f"{name}:{number}: this syntax cannot be bundled: {line}")
         else:
             lines.append(line)
     return "\n".join(lines), exports

@@ -1,4 +1,4 @@
-"""The page as one document: its parts joined, a strict policy that names them by hash, and data for a report."""
+"""Builds the web UI document: inline assets, a hash-based content security policy, and optional report data."""
 
 from __future__ import annotations
 
@@ -46,12 +46,12 @@ class Document:
 
 @cache
 def page() -> Document:
-    """The page that asks the decisions API next to it for what it shows."""
+    """Return the live web UI, which fetches its data from the decisions API on the same server."""
     return _document(data="", connect="'self'")
 
 
 def packed(body: bytes) -> str:
-    """An answer as a report holds it: compressed until it is looked at."""
+    """Compress an API response for a report, which decompresses it on demand."""
     return base64.b64encode(gzip.compress(body, _LEVEL, mtime=0)).decode()
 
 
@@ -61,9 +61,9 @@ def unpacked(text: str) -> bytes:
 
 
 def report(title: str, answers: Mapping[str, str], *, notes: Sequence[str] = ()) -> Document:
-    """The page with all that it can show inside, for a file: it asks nobody.
+    """Return the web UI as a self-contained file that makes no requests.
 
-    `answers` are the API's answers (JSON, `packed`) by path under /explain/v1/. `notes` are shown first.
+    `answers` holds the API responses (JSON, `packed`) by path under /explain/v1/. `notes` are shown first.
     """
     data = {"title": title, "answers": answers, "notes": notes}
     return _document(data=msgspec.json.encode(data).decode().translate(_IN_SCRIPT), connect="'none'")

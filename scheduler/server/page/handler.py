@@ -1,4 +1,4 @@
-"""Serves the page."""
+"""Serves the web UI."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ PATH = "/page"
 
 
 async def serve_page(request: web.BaseRequest) -> web.StreamResponse:
-    """The page; 304 where the browser has it already."""
+    """Respond with the web UI, or with 304 if the browser has it cached."""
     document = page()
     headers = {
         "Cache-Control": "no-cache, private",

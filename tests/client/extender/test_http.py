@@ -100,12 +100,25 @@ class TestWhatIsSent:
         assert extender.filter(WEB, ["a"]).kept == ["a"]
         assert extender.name == f"{server.url}/base//"
 
-    def test_a_pod_or_node_that_is_gone_can_not_be_sent(self, make):
+    def test_a_pod_that_is_gone_can_not_be_sent(self, make):
         extender = make(filter_verb="filter", prioritize_verb="prioritize")
         with pytest.raises(ExtenderError, match=r'^pod "ns/gone" is gone: it can\'t be sent to extender'):
             extender.filter(identity("gone"), ["a"])
-        with pytest.raises(ExtenderError, match=r'^node "c" is gone'):
-            extender.prioritize(WEB, ["c"]).result()
+
+    def test_a_node_deleted_during_the_attempt_is_left_out(self, make, server):
+        server.answers["filter"] = keeping(lambda _: True)
+        assert make(filter_verb="filter").filter(WEB, ["a", "c"]).kept == ["a"]
+
+    async def test_a_deposed_leader_sends_no_bind(self, make, server):
+        server.answers["bind"] = {}
+        extender, leads = make(bind_verb="bind"), [True]
+        extender.fence(lambda: leads[0])
+        await extender.bind(WEB, "a")
+        leads[0] = False
+        for _ in ("kept connection", "new connection"):
+            with pytest.raises(ExtenderError, match="no longer holds the lease"):
+                await extender.bind(WEB, "a")
+        assert len(server.requests("bind")) == 1
 
 
 class TestWhatIsKept:

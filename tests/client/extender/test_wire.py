@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from scheduler.client.extender import wire
-from scheduler.client.extender.interface import CandidateVictims, ExtenderError, FilterAnswer, HostScore, VictimUIDs
+from scheduler.client.extender.interface import CandidateVictims, ExtenderError, FilterResponse, HostScore, VictimUIDs
 
 POD = SimpleNamespace(namespace="default", name="web", uid="u1")
 
@@ -39,7 +39,7 @@ class TestRequests:
         }
         answer = json.dumps({"NodeNameToMetaVictims": by_node}).encode()
         expected = {"a": VictimUIDs(["uid0", "uid2"], 1), "b": VictimUIDs(["uid1", "uid3"], 2)}
-        assert wire.preemption_answer(answer) == expected
+        assert wire.parse_preemption_response(answer) == expected
 
     def test_whole_victims(self):
         body = wire.about_victims(b"{}", {"a": CandidateVictims([POD], 0)}, {"a": [b'{"spec":{}}']})
@@ -55,22 +55,22 @@ class TestFilter:
     @pytest.mark.parametrize(
         ("body", "names", "expected"),
         [
-            (b'{"NodeNames": ["a"]}', True, FilterAnswer(["a"], {}, {})),
-            (b'{"nodenames": ["a"], "failedNodes": {"b": "no"}}', True, FilterAnswer(["a"], {"b": "no"}, {})),
-            (b'{"FailedAndUnresolvableNodes": {"b": "no"}}', True, FilterAnswer([], {}, {"b": "no"})),
-            (b'{"Nodes": {"items": [{"metadata": {"name": "a"}}]}}', False, FilterAnswer(["a"], {}, {}, whole=True)),
-            (b'{"nodes": {"Items": [{"Metadata": {"Name": "a"}}]}}', True, FilterAnswer(["a"], {}, {}, whole=True)),
-            (b'{"NodeNames": ["a"], "Nodes": {"items": null}}', False, FilterAnswer([], {}, {}, whole=True)),
-            (b'{"NodeNames": ["a"], "Nodes": {"items": null}}', True, FilterAnswer(["a"], {}, {})),
-            (b'{"NodeNames": ["a"]}', False, FilterAnswer([], {}, {})),
-            (b'{"Nodes": {"items": [null, {}]}}', False, FilterAnswer(["", ""], {}, {}, whole=True)),
-            (b"null", True, FilterAnswer([], {}, {})),
-            (b' {"NodeNames": [null]} and more', True, FilterAnswer([""], {}, {})),
-            (b'{"FailedNodes": {"b": null}, "Error": ""}', True, FilterAnswer([], {"b": ""}, {})),
+            (b'{"NodeNames": ["a"]}', True, FilterResponse(["a"], {}, {})),
+            (b'{"nodenames": ["a"], "failedNodes": {"b": "no"}}', True, FilterResponse(["a"], {"b": "no"}, {})),
+            (b'{"FailedAndUnresolvableNodes": {"b": "no"}}', True, FilterResponse([], {}, {"b": "no"})),
+            (b'{"Nodes": {"items": [{"metadata": {"name": "a"}}]}}', False, FilterResponse(["a"], {}, {}, whole=True)),
+            (b'{"nodes": {"Items": [{"Metadata": {"Name": "a"}}]}}', True, FilterResponse(["a"], {}, {}, whole=True)),
+            (b'{"NodeNames": ["a"], "Nodes": {"items": null}}', False, FilterResponse([], {}, {}, whole=True)),
+            (b'{"NodeNames": ["a"], "Nodes": {"items": null}}', True, FilterResponse(["a"], {}, {})),
+            (b'{"NodeNames": ["a"]}', False, FilterResponse([], {}, {})),
+            (b'{"Nodes": {"items": [null, {}]}}', False, FilterResponse(["", ""], {}, {}, whole=True)),
+            (b"null", True, FilterResponse([], {}, {})),
+            (b' {"NodeNames": [null]} and more', True, FilterResponse([""], {}, {})),
+            (b'{"FailedNodes": {"b": null}, "Error": ""}', True, FilterResponse([], {"b": ""}, {})),
         ],
     )
     def test_what_passes_and_what_does_not(self, body, names, expected):
-        assert wire.filter_answer(body, names=names) == expected
+        assert wire.parse_filter_response(body, names=names) == expected
 
     @pytest.mark.parametrize(
         ("body", "problem"),
@@ -94,7 +94,7 @@ class TestFilter:
     )
     def test_failures(self, body, problem):
         with pytest.raises(ExtenderError) as caught:
-            wire.filter_answer(body, names=True)
+            wire.parse_filter_response(body, names=True)
         assert str(caught.value) == problem
 
 
@@ -108,34 +108,34 @@ class TestOthers:
         ],
     )
     def test_scores(self, body, expected):
-        assert wire.priority_answer(body) == expected
+        assert wire.parse_priority_response(body) == expected
 
     @pytest.mark.parametrize(
         "body", [b"{}", b'[{"Score": 1.5}]', b'[{"Score": true}]', b'[{"Score": 9223372036854775808}]']
     )
     def test_what_are_no_scores(self, body):
         with pytest.raises(ExtenderError, match=r"^json: cannot unmarshal"):
-            wire.priority_answer(body)
+            wire.parse_priority_response(body)
 
     def test_a_bind_succeeds_unless_there_is_an_error(self):
-        wire.bind_answer(b"{}")
+        wire.parse_bind_response(b"{}")
         with pytest.raises(ExtenderError, match=r"^shy$"):
-            wire.bind_answer(b'{"error": "shy"}')
+            wire.parse_bind_response(b'{"error": "shy"}')
 
     def test_victims(self):
         body = b'{"NodeNameToMetaVictims": {"a": {"Pods": [{"UID": "u"}], "NumPDBViolations": 2}, "b": null}}'
-        assert wire.preemption_answer(body) == {"a": VictimUIDs(["u"], 2), "b": VictimUIDs([], 0)}
-        assert wire.preemption_answer(b"{}") == {}
+        assert wire.parse_preemption_response(body) == {"a": VictimUIDs(["u"], 2), "b": VictimUIDs([], 0)}
+        assert wire.parse_preemption_response(b"{}") == {}
 
 
 @pytest.mark.parametrize(
     "read",
     [
-        lambda body: wire.filter_answer(body, names=True),
-        lambda body: wire.filter_answer(body, names=False),
-        wire.priority_answer,
-        wire.bind_answer,
-        wire.preemption_answer,
+        lambda body: wire.parse_filter_response(body, names=True),
+        lambda body: wire.parse_filter_response(body, names=False),
+        wire.parse_priority_response,
+        wire.parse_bind_response,
+        wire.parse_preemption_response,
     ],
 )
 class TestHostileAnswers:

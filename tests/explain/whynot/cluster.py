@@ -7,29 +7,29 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 from msgspec.structs import replace
 
-from scheduler.app.profiles import build_profiles
-from scheduler.app.simulation import Simulation
+from scheduler.assembly.profiles import build_profiles
 from scheduler.config.features import FeatureGates
 from scheduler.config.load import default_config
 from scheduler.explain.steps import in_one_go
 from scheduler.explain.whynot import explain
-from scheduler.explain.whynot.bench import Bench, whole
 from scheduler.explain.whynot.search import search
+from scheduler.explain.whynot.verifier import Verifier, whole
 from scheduler.framework.handle import Handle
 from scheduler.plugins.registry import IN_TREE
+from scheduler.simulate.simulation import Simulation
 from tests.builders import info, state
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from scheduler.api.objects import Node, Pod
-    from scheduler.app.decisions import PodDecision
     from scheduler.cache.pods import PodInfo
     from scheduler.cache.state import ClusterState
     from scheduler.explain.views import WhyNot
-    from scheduler.explain.whynot.change import Change
     from scheduler.explain.whynot.search import Found
-    from scheduler.framework.profile import Profile
+    from scheduler.framework.explain.suggestion import Suggestion
+    from scheduler.framework.runtime.profile import Profile
+    from scheduler.simulate.decisions import PodDecision
 
 GATES = FeatureGates()
 
@@ -56,14 +56,18 @@ class Cluster:
         """The answer for a pod that fits nowhere, which is the same once it was sent to somebody."""
         answer = explain(self.state, self.profile, self.info(pod))
         assert answer is not None
+        assert not [note for note in answer.not_tried if "explainer" in note]
         assert msgspec.json.decode(msgspec.json.encode(answer), type=type(answer)) == answer
         return answer
 
     def found(self, pod: Any) -> list[Found]:
         """What was found to help, as changes."""
-        return in_one_go(search(Bench(self.state, self.profile, self.info(pod)), 6))
+        verifier = Verifier(self.state, self.profile, self.info(pod))
+        found = in_one_go(search(verifier, 6))
+        assert not verifier.errors
+        return found
 
-    async def placed(self, pod: Pod, change: Change) -> PodDecision:
+    async def placed(self, pod: Pod, change: Suggestion) -> PodDecision:
         """What becomes of the pod in the ordinary simulation of this cluster with the change applied."""
         gone = set() if change.evicts else {old.uid for old in change.gone}
         others = {(kind, item.metadata.namespace, item.metadata.name) for kind, item in change.objects}

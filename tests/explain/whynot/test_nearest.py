@@ -7,8 +7,8 @@ from typing import Any
 import numpy as np
 
 from scheduler.explain.views import Lack, NearestMiss
-from scheduler.explain.whynot.bench import Bench
 from scheduler.explain.whynot.nearest import lack_text, nearest_miss, things_missing
+from scheduler.explain.whynot.verifier import Verifier
 from tests.builders import node, pod
 from tests.explain.whynot.cluster import Cluster
 
@@ -23,7 +23,7 @@ def taken(name: str, cpu: str) -> Any:
 
 def survey(waits: Any, nodes: list[Any], *pods: Any) -> Any:
     cluster = Cluster(nodes, pods)
-    return Bench(cluster.state, cluster.profile, cluster.info(waits)).survey()
+    return Verifier(cluster.state, cluster.profile, cluster.info(waits)).survey()
 
 
 def nearest(waits: Any, nodes: list[Any], *pods: Any) -> NearestMiss | None:

@@ -6,19 +6,19 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from scheduler.explain.whynot.bench import Bench
 from scheduler.explain.whynot.reasons import groups_of, sentence, views
+from scheduler.explain.whynot.verifier import Verifier
 from tests.builders import node, pod
 from tests.explain.whynot.cluster import Cluster
 
 if TYPE_CHECKING:
     from scheduler.explain.whynot.reasons import Group
-    from scheduler.explain.whynot.survey import Survey
+    from scheduler.framework.explain.survey import Survey
 
 
 def asked(nodes: list[Any], waits: Any, pods: list[Any] | None = None) -> tuple[Survey, list[Group]]:
     cluster = Cluster(nodes, pods or [])
-    survey = Bench(cluster.state, cluster.profile, cluster.info(waits)).survey()
+    survey = Verifier(cluster.state, cluster.profile, cluster.info(waits)).survey()
     return survey, groups_of(survey)
 
 

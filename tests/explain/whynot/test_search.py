@@ -10,7 +10,7 @@ from hypothesis import HealthCheck, given, settings
 
 from scheduler.explain.steps import in_one_go
 from scheduler.explain.whynot import why_not
-from scheduler.explain.whynot.bench import Bench
+from scheduler.explain.whynot.verifier import Verifier
 from tests.builders import node, pod
 from tests.explain.whynot.cluster import Cluster
 from tests.explain.whynot.drawn import clusters, everything
@@ -37,7 +37,7 @@ def test_every_step_leaves_the_state_as_it_was(drawn: tuple[list[Any], list[Any]
     *parts, waits = drawn
     cluster = Cluster(*parts)
     asked = cluster.info(waits)
-    Bench(cluster.state, cluster.profile, asked).survey()  # counters are made when they are first asked for
+    Verifier(cluster.state, cluster.profile, asked).survey()  # counters are made when they are first asked for
     before = everything(cluster)
     for _ in why_not(cluster.state, cluster.profile, asked):
         after = everything(cluster)

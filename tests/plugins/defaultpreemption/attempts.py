@@ -10,7 +10,7 @@ import msgspec
 import pytest
 
 from scheduler.api.objects import PodDisruptionBudget
-from scheduler.app.profiles import build_profiles
+from scheduler.assembly.profiles import build_profiles
 from scheduler.config.features import FeatureGates
 from scheduler.config.load import default_config
 from scheduler.cycle.algorithm import Algorithm, FitError
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from scheduler.cache.state import ClusterState
     from scheduler.config.types import KubeSchedulerConfiguration
     from scheduler.framework.diagnosis import Rejections
-    from scheduler.framework.profile import Profile
+    from scheduler.framework.runtime.profile import Profile
     from tests.builders import NodeBuilder, PodBuilder
 
 NOW = 1_767_225_600.0

@@ -38,9 +38,9 @@ class Counting(DryRunFilters):
         self.asked.append(len(rows))
         return super().verdicts(rows)
 
-    def misfits(self, rows: Any) -> Any:
+    def infeasible(self, rows: Any) -> Any:
         self.asked.append(len(rows))
-        return super().misfits(rows)
+        return super().infeasible(rows)
 
 
 def select(
@@ -60,7 +60,7 @@ def select(
     before = amounts(cluster)
     indices = np.array(rows, np.intp)
     orders = (known or KnownOrders(cluster)).of(cycle, indices, budgets, NOW)
-    rivals = cluster.nominations.rivals(cycle.pod, cluster.nodes, cluster.pods)
+    rivals = cluster.nominations.competing(cycle.pod, cluster.nodes, cluster.pods)
     found = select_victims_by_columns(cycle, filters, indices, orders, rivals)
     assert amounts(cluster) == before
     return {cluster.nodes.name(row): told(outcome) for row, outcome in found.items()}

@@ -174,11 +174,11 @@ class TestVerdicts:
 class TestMisfits:
     def test_only_filters_that_an_eviction_may_sway_are_asked(self) -> None:
         taints, fit, ports = settled("Taints", [1, 1, 1]), open_("Fit", [1, 0, 0]), Fake("P", [0, 0, 1], Change.PORTS)
-        assert asking(taints, fit, ports).misfits(ROWS).tolist() == [True, False, True]
+        assert asking(taints, fit, ports).infeasible(ROWS).tolist() == [True, False, True]
         assert taints.asked == []
 
     def test_those_that_let_all_pass_need_no_codes(self) -> None:
-        assert asking(open_("Fit", None)).misfits(np.array([0, 2])).tolist() == [False, False]
+        assert asking(open_("Fit", None)).infeasible(np.array([0, 2])).tolist() == [False, False]
 
 
 def test_what_is_asked_sees_the_state_as_it_is_tried() -> None:

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from scheduler.cache.state import ClusterState
-    from scheduler.framework.profile import Profile
+    from scheduler.framework.runtime.profile import Profile
     from tests.builders import PodBuilder
 
 NAMES = ("n0", "n1", "n2", "n3")
@@ -164,6 +164,8 @@ def test_a_resource_that_nobody_knew_before_changes_nothing_of_the_rest(trying: 
     trying.again()
     rival = info(wanting("1", priority=100).requests({"example.com/gpu": "1"}).uid("gpu"), trying.cluster)
     trying.cluster.nominations.add(rival, "n0")
+    assert trying.again() == {"n0"}
+    trying.cluster.nodes.resource("example.com/gpu")
     assert trying.again() == set(NAMES)
 
 

@@ -34,7 +34,7 @@ def all_at_once(cycle, rejections, budgets):
     state = cycle.state
     rows = np.array(list(state.nodes.rows.values()), np.intp)
     orders = KnownOrders(state).of(cycle, rows, budgets, NOW)
-    rivals = state.nominations.rivals(cycle.pod, state.nodes, state.pods)
+    rivals = state.nominations.competing(cycle.pod, state.nodes, state.pods)
     return select_victims_by_columns(cycle, filters, rows, orders, rivals)
 
 

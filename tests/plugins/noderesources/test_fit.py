@@ -167,13 +167,12 @@ class TestCodes:
         assert plugin.filter(cycle, cycle.nodes).dtype == dtype
         assert answer.reasons == tuple(f"Insufficient example.com/r{number:02}" for number in range(count))
 
-    def test_62_resources_can_be_told_apart_and_more_fail_the_attempt(self):
-        requests = {f"example.com/r{number:02}": "1" for number in range(62)}
-        assert len(verdict(CLUSTER, pod("p").requests(requests)).reasons) == 62
-        cycle = cycle_of(CLUSTER, pod("p").requests({**requests, "example.com/one-more": "1"}))
-        answer = fit(CLUSTER).pre_filter(cycle)
-        assert answer.code is Code.ERROR
-        assert answer.message == "the pod requests 63 resources, and at most 62 can be checked"
+    @pytest.mark.parametrize("count", [62, 63, 200])
+    def test_any_number_of_resources_can_be_told_apart(self, count):
+        requests = {f"example.com/r{number:03}": "1" for number in range(count)}
+        status = verdict(CLUSTER, pod("p").requests(requests))
+        assert status.code is Code.UNSCHEDULABLE_AND_UNRESOLVABLE
+        assert status.reasons == tuple(f"Insufficient {name}" for name in requests)
 
 
 def test_every_node_that_is_looked_at_fails_where_pre_filter_is_disabled():

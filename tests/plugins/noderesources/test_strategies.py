@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from scheduler.api.int64 import truncating_divmod
 from scheduler.config.args.node_resources_fit import RequestedToCapacityRatioParam, ScoringStrategy
 from scheduler.config.args.scoring import UtilizationShapePoint
-from scheduler.framework.broken_line import broken_line
+from scheduler.framework.vector.piecewise_linear import broken_line
 from scheduler.plugins.noderesources.strategies import (
     least_allocated,
     least_allocated_of_one,

@@ -7,7 +7,7 @@ import pytest
 
 from scheduler.api import objects
 from scheduler.cache.state import ClusterState
-from scheduler.plugins.podtopologyspread.default_selector import default_selector, selector_version
+from scheduler.plugins.podtopologyspread.default_selector import ServiceIndex, default_selector, selector_version
 from tests.builders import expression, info, pod
 
 WEB = pod("p").label(app="web", tier="front")
@@ -106,3 +106,11 @@ def test_the_version_moves_with_services_and_controllers():
         state.set_object(kind, msgspec.convert(document, getattr(objects, kind)))
         seen.add(selector_version(shape, state.objects))
     assert len(seen) == 3
+
+
+def test_the_service_index_follows_changes() -> None:
+    state, index, labels = cluster(("Service", "s", {"app": "web"})), ServiceIndex(), {"app": "web", "tier": "front"}
+    assert index.selected_labels(state.objects, "default", labels) == {"app": "web"}
+    assert index.selected_labels(state.objects, "other", labels) == {}
+    state.remove_object("Service", "default", "s")
+    assert index.selected_labels(state.objects, "default", labels) == {}

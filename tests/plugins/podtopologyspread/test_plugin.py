@@ -212,7 +212,7 @@ class TestScore:
         for plugin, settled in ((system, (True, False)), (listed, (False, False))):
             cycle = cycle_for(cluster, pod("p").label(app="a").build())
             assert (plugin.pre_filter(cycle), plugin.pre_score(cycle, cycle.nodes)) == (SKIP, SKIP)
-            assert (plugin.pre_filter_settled(cycle), plugin.pre_score_settled(cycle)) == settled
+            assert (plugin.pre_filter_is_constant(cycle), plugin.pre_score_is_constant(cycle)) == settled
 
     def test_the_defaults_of_one_profile_do_not_leak_into_another(self):
         cluster = cluster_of(node("a").zone("z1"), node("b").zone("z1"), pods=[pod("q").label(app="a").on("a")])

@@ -7,9 +7,9 @@ import math
 import numpy as np
 import pytest
 
-from scheduler.cache.bare import BareNodeView
 from scheduler.cache.nodes import NodeView
 from scheduler.config.args.pod_topology_spread import PodTopologySpreadArgs
+from scheduler.framework.runtime.empty_nodes import EmptyNodeView
 from scheduler.plugins.podtopologyspread.constraints import SCHEDULE_ANYWAY, compile_constraints
 from scheduler.plugins.podtopologyspread.counts import SpreadCounts
 from scheduler.plugins.podtopologyspread.plugin import PodTopologySpread
@@ -106,7 +106,7 @@ def test_no_pods_count_on_nodes_that_are_looked_at_without_them_but_those_of_the
     cluster.apply([item.build() for item in (*nodes, *on("a", 3))])
     plugin = PodTopologySpread(PodTopologySpreadArgs(), handle(cluster.state))
     cycle = cycle_for(cluster, incoming.build())
-    bare = BareNodeView(cluster.state.nodes, np.array([cluster.state.nodes.rows[name] for name in "ab"], np.intp))
+    bare = EmptyNodeView(cluster.state.nodes, np.array([cluster.state.nodes.rows[name] for name in "ab"], np.intp))
     cycle.feasible = bare.rows
     assert plugin.pre_score(cycle, bare) is None
     assert plugin.score(cycle, bare).tolist() == [round(3 * math.log(1 + 2))] * 2

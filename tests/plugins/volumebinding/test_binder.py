@@ -45,7 +45,7 @@ class Looked:
         topology.refresh()
         self.binder = VolumeBinder(self.cluster, AssumedVolumes(self.cluster), topology)
         self.findings = Findings(PodClaims(tuple(bound), tuple(delayed), ()), 3)
-        self.binder.look_at(self.findings, rows)
+        self.binder.evaluate(self.findings, rows)
 
     @property
     def codes(self) -> dict[str, int]:
@@ -158,14 +158,14 @@ class TestLookingAgain:
 
     def test_then_all_the_others(self) -> None:
         looked = Looked(volume("v", node="a"), storage_class(), delayed=[claim("c")], rows=np.array([1]))
-        looked.binder.look_at(looked.findings, np.array([0]))
+        looked.binder.evaluate(looked.findings, np.array([0]))
         assert looked.findings.known.all()
         assert [looked.plan(name) for name in "abc"] == [{"c": "v"}, {"c": "provision"}, {"c": "provision"}]
 
     def test_what_is_known_is_not_looked_at_again(self) -> None:
         looked = Looked(volume("v", node="a"), bound=[claim("c", volume="v")])
         put(looked.cluster, volume("v", node="b"))
-        looked.binder.look_at(looked.findings, EVERYWHERE)
+        looked.binder.evaluate(looked.findings, EVERYWHERE)
         assert looked.codes["a"] == 0
 
 

@@ -42,8 +42,11 @@ def test_names_stay_their_modules_own():
         ({}, "there is no module main.js"),
         ({"main.js": ['import { a } from "./main.js";']}, "main.js imports itself: main.js -> main.js"),
         ({"main.js": ['import { b } from "./b.js";'], "b.js": ["const b = 1;"]}, "main.js:1: b.js does not export b"),
-        ({"main.js": ['import b from "./b.js";'], "b.js": []}, "main.js:1: this form can't be joined: import b from"),
-        ({"main.js": ["", "export default 1;"]}, "main.js:2: this form can't be joined: export default 1;"),
+        (
+            {"main.js": ['import b from "./b.js";'], "b.js": []},
+            "main.js:1: this syntax cannot be bundled: import b from",
+        ),
+        ({"main.js": ["", "export default 1;"]}, "main.js:2: this syntax cannot be bundled: export default 1;"),
         ({"main.js": ['const a = "</SCRIPT>";']}, "main.js: </SCRIPT can't be in a script element"),
         ({"main.js": ["// <!-- a comment"]}, "main.js: <!-- can't be in a script element"),
     ],

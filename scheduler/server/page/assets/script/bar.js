@@ -1,4 +1,4 @@
-// The bar at the top: where one is, whether what is shown is live, and the tools that are always there.
+// The top bar: navigation, connection state and global tools.
 
 import { el, fill } from "./dom.js";
 import { seconds } from "./format.js";
@@ -8,16 +8,17 @@ const PLACES = [
   ["", "Queue"],
   ["decisions", "Decisions"],
   ["cluster", "Cluster"],
+  ["queues", "Volcano"],
 ];
 const STATES = {
-  live: ["live", "Live: asked again every two seconds"],
+  live: ["live", "Live: refreshed every two seconds"],
   paused: ["paused", "Paused"],
-  hidden: ["paused", "Not asked while hidden"],
-  failing: ["no answer", "The scheduler does not answer"],
-  report: ["report", "A report: it does not change"],
+  hidden: ["paused", "Not refreshed while hidden"],
+  failing: ["no response", "The scheduler is not responding"],
+  report: ["report", "Static report"],
 };
 
-/** Fills the bar. `search` and `help` open what they say. */
+/** Renders the bar. The callbacks `search` and `help` open their dialogs. */
 export class Bar {
   #links = new Map();
   #state = el("span.state", { role: "status" });
@@ -26,7 +27,7 @@ export class Bar {
 
   constructor(root, { title, search, help }) {
     const links = PLACES.map(([place, label]) => {
-      const link = el("a", { href: `#/${place}` }, label);
+      const link = el("a", { href: `#/${place}`, hidden: place === "queues" }, label);
       this.#links.set(place, link);
       return link;
     });
@@ -47,7 +48,7 @@ export class Bar {
     }
   }
 
-  /** Says whether the data are live; `wait` in milliseconds until the next attempt. */
+  /** Shows the connection state. `wait` is the time until the next request, in milliseconds. */
   state(name, wait = 0) {
     const [words, title] = STATES[name];
     this.#state.className = `state ${name}`;
@@ -56,9 +57,10 @@ export class Bar {
     if (this.#state.textContent !== text) this.#state.textContent = text;
   }
 
-  /** Says which scheduler this is. */
-  about({ leader, kubernetesVersion }) {
-    this.#about.textContent = `${leader ? "leader" : "standby"} · Kubernetes ${kubernetesVersion}`;
+  /** Shows the scheduler's identity. */
+  about({ leader, kubernetesVersion, volcanoScheduler }) {
+    this.#links.get("queues").hidden = !volcanoScheduler;
+    this.#about.textContent = `${leader ? "leader" : "standby"} · as kube-scheduler ${kubernetesVersion}`;
   }
 
   theme() {
@@ -68,7 +70,7 @@ export class Bar {
 
   #label() {
     const choice = themeChoice();
-    const words = { auto: "as the system has it", light: "light", dark: "dark" }[choice];
+    const words = { auto: "system default", light: "light", dark: "dark" }[choice];
     this.#theme.setAttribute("aria-label", `Colours: ${words}. Change`);
     this.#theme.title = `Colours: ${words} (t)`;
     this.#theme.textContent = { auto: "◐", light: "☀", dark: "☾" }[choice];

@@ -1,8 +1,8 @@
-// The nodes in columns, as the API has them, with what views ask of them.
+// The API's columnar node data, and the queries that views run on it.
 
 const SORTERS = new Intl.Collator("en", { numeric: true });
 
-/** Nodes by requested of allocatable. `resource` is what `share` is about unless told otherwise. */
+/** Node utilization (requested / allocatable). `resource` is the default for `share`. */
 export class Cluster {
   constructor(view, resource = "cpu") {
     this.names = view.names;
@@ -26,13 +26,13 @@ export class Cluster {
     return this.#allocatable[resource]?.[row] ?? 0;
   }
 
-  /** What is requested of a resource of a node, as a share of what can be allocated. */
+  /** Returns requested / allocatable for one resource of a node. */
   share(row, resource = this.resource) {
     const room = this.room(resource, row);
     return room > 0 ? this.used(resource, row) / room : 0;
   }
 
-  /** The same of several nodes together. */
+  /** Returns the combined share of several nodes. */
   shareOf(rows, resource = this.resource) {
     let used = 0;
     let room = 0;
@@ -63,7 +63,7 @@ export class Cluster {
     return [...found].sort(([a], [b]) => SORTERS.compare(a, b)).map(([name, rows]) => ({ name, rows }));
   }
 
-  /** All rows by a column: "name", "zone" or a resource. */
+  /** Returns all rows sorted by "name", "zone" or a resource. */
   sorted(key, descending) {
     const rows = this.names.map((_, row) => row);
     const texts = { name: this.names, zone: this.zones }[key];

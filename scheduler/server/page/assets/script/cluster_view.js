@@ -1,4 +1,4 @@
-// The cluster: how full its nodes are, as a map and as a table.
+// The cluster view: node utilization as a map and as a table.
 
 import { Cluster } from "./cluster_model.js";
 import { el, fill } from "./dom.js";
@@ -16,19 +16,19 @@ const GROUPINGS = { "": "none", zone: "zone", taint: "taint" };
 export function clusterView(root, { parts, query }, app) {
   const shown = { resource: query.resource ?? "", group: query.group ?? "zone" };
   const open = (node) => app.go(href(["node", node]));
-  const map = new PackingMap({ open, say: app.say });
+  const map = new PackingMap({ open, announce: app.announce });
   const totals = el("div.glance-numbers");
   const tools = el("div.tools");
   const bins = el("div");
   const body = el("div");
-  const problem = notice("Reading the nodes…");
+  const statusNotice = notice("Reading the nodes…");
   let view = null;
   let table = null;
   const draw = () => {
     if (view === null) return;
     const model = new Cluster(view, shown.resource);
-    problem.hidden = model.names.length > 0;
-    problem.textContent = "There are no nodes.";
+    statusNotice.hidden = model.names.length > 0;
+    statusNotice.textContent = "There are no nodes.";
     fill(totals, summary(model));
     fill(bins, histogram(model.names.map((_, row) => model.share(row))));
     map.show(model, model.groups(shown.group));
@@ -48,12 +48,12 @@ export function clusterView(root, { parts, query }, app) {
     view = data;
     draw();
   }, (failure) => {
-    problem.hidden = false;
-    problem.textContent = failure.message;
+    statusNotice.hidden = false;
+    statusNotice.textContent = failure.message;
   });
   const unsubscribe = onTheme(draw);
   const legend = el("p.legend", {}, "0%", el("span.ramp", { "aria-hidden": "true" }), "100% requested", el("span.hatch", { "aria-hidden": "true" }), "unschedulable");
-  fill(root, heading("", "Cluster"), problem, totals, el("div.card", {}, tools, map.element, legend), el("div.card", {}, el("h2", {}, "Nodes by fullness"), bins), el("div.card", {}, el("h2", {}, "Nodes"), body));
+  fill(root, heading("", "Cluster"), statusNotice, totals, el("div.card", {}, tools, map.element, legend), el("div.card", {}, el("h2", {}, "Nodes by allocation"), bins), el("div.card", {}, el("h2", {}, "Nodes"), body));
   app.arrived();
   return () => {
     poll.end();
@@ -111,7 +111,7 @@ class NodeTable {
     this.#columns = model.resources;
     this.#order = model.sorted(this.#sort.key, true);
     this.#grid = new Grid({
-      label: "Nodes with what is requested of them",
+      label: "Nodes and their requested resources",
       rows: this.#order.length,
       columns: [
         { key: "name", label: "Node", width: [170, false], sortable: true },

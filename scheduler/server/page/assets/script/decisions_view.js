@@ -1,4 +1,4 @@
-// The latest decisions, as they fall.
+// The live list of recent decisions.
 
 import { el, fill, keep } from "./dom.js";
 import { clock, count, seconds } from "./format.js";
@@ -7,10 +7,10 @@ import { href, remember } from "./route.js";
 import { apiPath } from "./source.js";
 
 const FILTERS = ["pod", "namespace", "node"];
-const NOTHING = "No decision matches. A part of a pod's name is enough; namespaces and nodes are to be given in full.";
+const NOTHING = "No decision matches. A part of a pod's name is enough; namespaces and nodes must match exactly.";
 const RESULTS_ASKED = ["", "Scheduled", "Unschedulable", "Error", "Gated"];
 const PAGE = 100;
-/** The most that the API gives at once: a part of a pod's name is looked for among so many. */
+/** The API's maximum page size. A partial pod name is matched against this many decisions. */
 export const MOST = 1000;
 
 /** The view of #/decisions. */
@@ -25,12 +25,12 @@ export function decisionsView(root, { parts, query }, app) {
     const query = { namespace, node, result, before, limit: String(partial() ? MOST : PAGE) };
     return apiPath(["decisions"], pod.includes("/") ? { ...query, pod } : query);
   };
-  // The API knows pods by their whole names only.
+  // The API filters only by full pod names.
   const partial = () => Boolean(wanted.pod) && !wanted.pod.includes("/");
   const matching = (items) => (partial() ? items.filter(({ pod }) => pod.includes(wanted.pod)) : items);
   let next = null;
   let reached = false;
-  const take = (page) => {
+  const onData = (page) => {
     const items = matching(page.items);
     nothing.hidden = items.length > 0;
     nothing.textContent = Object.values(wanted).some(Boolean) ? NOTHING : "No decisions yet.";
@@ -38,9 +38,9 @@ export function decisionsView(root, { parts, query }, app) {
     if (!reached) next = page.before ?? null;
     more.hidden = next === null;
   };
-  const poll = app.poll(path(), take, (problem) => {
+  const poll = app.poll(path(), onData, (error) => {
     nothing.hidden = false;
-    nothing.textContent = problem.message;
+    nothing.textContent = error.message;
   });
   more.addEventListener("click", async () => {
     more.disabled = true;
@@ -50,8 +50,8 @@ export function decisionsView(root, { parts, query }, app) {
       older.append(...matching(data.items).map(row));
       next = data.before ?? null;
       more.hidden = next === null;
-    } catch (problem) {
-      app.say(problem.message);
+    } catch (error) {
+      app.announce(error.message);
     }
     more.disabled = false;
   });
@@ -72,7 +72,7 @@ function pause(poll, app) {
   button.addEventListener("click", () => {
     const paused = button.getAttribute("aria-pressed") !== "true";
     button.setAttribute("aria-pressed", String(paused));
-    button.textContent = paused ? "Go on" : "Pause";
+    button.textContent = paused ? "Resume" : "Pause";
     poll.pause(paused);
   });
   return button;
@@ -107,7 +107,7 @@ function filters(wanted, changed) {
 
 /** A table of attempts. */
 export function list(...bodies) {
-  const heads = ["Time", "Pod", "Result", "Node", "Nodes that fit", "Took"].map((text) => el("th", { scope: "col" }, text));
+  const heads = ["Time", "Pod", "Result", "Node", "Nodes that fit", "Duration"].map((text) => el("th", { scope: "col" }, text));
   return el("table.decisions", {}, el("thead", {}, el("tr", {}, heads)), bodies);
 }
 

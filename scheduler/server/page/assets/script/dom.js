@@ -1,4 +1,4 @@
-// Building elements. Data only ever becomes text: nothing here, or on the page, parses a string as markup.
+// DOM helpers. Data is only ever inserted as text: the web UI never parses a string as markup.
 
 const NAMESPACE = "http://www.w3.org/2000/svg";
 const SVG_TAGS = new Set(["svg", "path", "rect", "line", "circle", "g"]);
@@ -7,7 +7,7 @@ const SVG_TAGS = new Set(["svg", "path", "rect", "line", "circle", "g"]);
  * An element: `el("td.number", {title: "…"}, "text", child)`.
  *
  * `on` are listeners, `style` properties by their CSS names, `null` and `false` leave a property or a child out.
- * Links lead to places within the page and nowhere else.
+ * Only links within the page are allowed.
  */
 export function el(name, props = {}, ...children) {
   const [tag, ...classes] = name.split(".");
@@ -31,7 +31,7 @@ function setProperty(node, key, value) {
   }
 }
 
-/** Appends texts and elements, and what is in lists of them. */
+/** Appends strings, elements and lists of them. */
 export function append(node, children) {
   for (const child of children) {
     if (child === null || child === undefined || child === false || child === "") continue;
@@ -41,16 +41,16 @@ export function append(node, children) {
   return node;
 }
 
-/** Puts children in the place of what was in `node`. */
+/** Replaces the children of `node`. */
 export function fill(node, ...children) {
   node.replaceChildren();
   return append(node, children);
 }
 
 /**
- * Makes the children of `node` those of `items`, keeping the elements of items that stay, and so focus and selection.
+ * Reconciles the children of `node` with `items`. Reusing elements preserves focus and selection.
  *
- * `version` says whether an element is still right as it is; where it isn't, `create` makes it anew.
+ * `create` rebuilds an element when its `version` changes.
  */
 export function keep(node, items, key, version, create) {
   const before = new Map([...node.children].map((child) => [child.dataset.key, child]));
@@ -84,7 +84,7 @@ export function breakable(name) {
 
 let names = 0;
 
-/** An id that no other element has. */
+/** Returns a unique element id. */
 export function freshId(prefix) {
   names += 1;
   return `${prefix}-${names}`;

@@ -1,7 +1,7 @@
-// How numbers, times and names are written.
+// Formatting of numbers, times and names.
 
 const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
-const rounded = [0, 1, 2].map((digits) => new Intl.NumberFormat("en", { maximumFractionDigits: digits }));
+const rounded = [0, 1, 2, 3].map((digits) => new Intl.NumberFormat("en", { maximumFractionDigits: digits }));
 const BINARY = ["", "Ki", "Mi", "Gi", "Ti", "Pi"];
 
 /** 12345 → "12,345". */
@@ -14,7 +14,7 @@ export function plural(value, one, many = `${one}s`) {
   return `${count(value)} ${value === 1 ? one : many}`;
 }
 
-/** A difference with its sign; the minus as wide as the plus. */
+/** Formats a signed difference, with a minus sign as wide as the plus sign. */
 export function signed(value) {
   if (value === 0) return "0";
   return value > 0 ? `+${count(value)}` : `−${count(-value)}`;
@@ -50,7 +50,7 @@ export function relative(time, now) {
   return `in ${span(-distance)}`;
 }
 
-/** The time of day, to the millisecond where asked. */
+/** Formats the time of day, optionally with milliseconds. */
 export function clock(time, { fine = false } = {}) {
   const when = new Date(time);
   if (Number.isNaN(when.getTime())) return time;
@@ -58,14 +58,14 @@ export function clock(time, { fine = false } = {}) {
   return fine ? `${text}.${String(when.getMilliseconds()).padStart(3, "0")}` : text;
 }
 
-/** An amount of a resource in base units, for people. */
+/** Formats a resource amount given in base units. */
 export function amount(resource, value) {
-  if (resource === "cpu") return trim(value / 1000);
+  if (resource === "cpu") return rounded[3].format(value / 1000);
   if (resource === "memory" || resource === "ephemeral-storage" || resource.startsWith("hugepages-")) return bytes(value);
   return count(value);
 }
 
-/** 1610612736 → "1.5 Gi". */
+/** 1610612736 → "1.5 Gi". A rounded amount starts with "≈". */
 export function bytes(value) {
   let rest = value;
   let unit = 0;
@@ -73,7 +73,9 @@ export function bytes(value) {
     rest /= 1024;
     unit += 1;
   }
-  return unit === 0 ? count(rest) : `${trim(rest)} ${BINARY[unit]}`;
+  if (unit === 0) return count(rest);
+  const text = trim(rest);
+  return `${Number(text.replaceAll(",", "")) === rest ? "" : "≈"}${text} ${BINARY[unit]}`;
 }
 
 /** A share as a percentage: 0.934 → "93%". */
@@ -87,7 +89,7 @@ export function podParts(pod) {
   return slash < 0 ? ["", pod] : [pod.slice(0, slash), pod.slice(slash + 1)];
 }
 
-/** "a, b and c"; beyond `most`, how many more. */
+/** Joins a list as "a, b and c". Items beyond `most` are only counted. */
 export function listed(items, most = 4) {
   if (items.length === 0) return "";
   const shown = items.slice(0, most);

@@ -1,5 +1,5 @@
-// A table of any length: only the rows in sight are elements. To assistive technology it is a grid of all rows, with
-// one place in the order of focus and the arrow keys to move in it.
+// A virtualized table: only visible rows have elements. Assistive technology sees a grid of all rows, with
+// one tab stop and arrow key navigation.
 
 import { breakable, el, fill, freshId } from "./dom.js";
 
@@ -8,9 +8,9 @@ const OVERSCAN = 6;
 /**
  * A grid with a fixed first column.
  *
- * `columns`: {key, label, title, width, sortable}, `width` the least in pixels, and whether it takes its share of what is
- * left: [92, true]; `rows`: how many rows there are; `draw(cell, row, column)` fills a cell;
- * `describe(row, column)` words it for the cursor's announcement; `sort(key)` when a header is chosen; `moved(row, column)`
+ * `columns`: {key, label, title, width, sortable}, where `width` is the minimum in pixels and whether the column
+ * grows: [92, true]; `rows`: the row count; `draw(cell, row, column)` fills a cell;
+ * `describe(row, column)` returns its screen reader text; `sort(key)` when a header is chosen; `moved(row, column)`
  * when the cursor moves; `open(row)` on Enter or a click in the first column; `hover(event, row, column)`, with row -1
  * when the pointer leaves.
  */
@@ -57,7 +57,7 @@ export class Grid {
       el("div", { role: "rowgroup" }, this.#head),
       this.#body,
     );
-    // All rows are as wide as each other, whatever is in them, so that their columns are in line.
+    // All rows have the same width, so that their columns align.
     const least = this.#columns.reduce((sum, { width: [pixels] }) => sum + pixels, 0);
     const tracks = this.#columns.map(({ width: [pixels, grows] }) => (grows ? `minmax(${pixels}px, 1fr)` : `${pixels}px`));
     this.#scroller.style.setProperty("--tracks", tracks.join(" "));
@@ -77,7 +77,7 @@ export class Grid {
     return this.#cursor;
   }
 
-  /** There are `rows` rows now; all are drawn anew. */
+  /** Sets the row count and redraws. */
   resize(rows) {
     this.#rows = rows;
     this.#scroller.setAttribute("aria-rowcount", rows + 1);
@@ -87,20 +87,20 @@ export class Grid {
     this.redraw();
   }
 
-  /** Draws the rows in sight anew. */
+  /** Redraws the visible rows. */
   redraw() {
     for (const row of this.#pool.values()) this.#free(row);
     this.#pool.clear();
     this.#schedule();
   }
 
-  /** Shows by what the rows are sorted. */
+  /** Marks the sort column. */
   sorted(key, descending) {
     this.#sorted = { key, descending };
     this.#drawHead();
   }
 
-  /** Moves the cursor to a cell and brings it into sight. */
+  /** Moves the cursor to a cell and scrolls it into view. */
   go(row, column = this.#cursor.column, { quietly = false } = {}) {
     this.#cursor = {
       row: Math.max(-1, Math.min(this.#rows - 1, row)),

@@ -1,5 +1,5 @@
-// The heat map of a decision: every node that fits × every plugin. Above, all of it at a glance on a canvas; below, the
-// numbers, in a grid of which only what is in sight is drawn.
+// The heat map of a decision: feasible nodes × plugins. A canvas gives an overview, and a virtualized grid
+// below it shows the numbers.
 
 import { el } from "./dom.js";
 import { count } from "./format.js";
@@ -11,7 +11,7 @@ import { hideTooltip, showTooltip, tooltipRow } from "./tooltip.js";
 const BAND = 16;
 const VALUES = { weighted: "points", normalized: "normalized, 0–100", raw: "raw" };
 
-/** A heat map of `scores`. `open(node)` when a node is chosen, `marked` the node that won, `say` announces to readers. */
+/** A heat map of `scores`. `open(node)` handles selection, `marked` is the winner, `announce` is for screen readers. */
 export class HeatMap {
   #scores;
   #options;
@@ -52,7 +52,7 @@ export class HeatMap {
     this.element = el("div.heat", {}, this.#tools(), this.#glance(), this.#grid.element);
   }
 
-  /** Brings a node into sight; whether it is there. */
+  /** Scrolls a node into view and returns whether it was found. */
   find(node) {
     const index = this.#scores.rows.get(node);
     if (index === undefined) return false;
@@ -87,7 +87,7 @@ export class HeatMap {
       input.checked = value === this.#values;
       return el("label.segment", {}, input, el("span", {}, label));
     });
-    const legend = el("span.legend", { "aria-hidden": "true" }, "0", el("span.ramp"), "all it can give");
+    const legend = el("span.legend", { "aria-hidden": "true" }, "0", el("span.ramp"), "maximum score");
     return el("div.tools", {}, el("fieldset.segments", {}, el("legend.unseen", {}, "Show"), choices), legend);
   }
 
@@ -110,7 +110,7 @@ export class HeatMap {
     this.#order = this.#scores.sorted(key, this.#descending);
     this.#grid.sorted(key, this.#descending);
     this.#redraw();
-    this.#options.say(`Sorted by ${key}, ${this.#descending ? "descending" : "ascending"}`);
+    this.#options.announce(`Sorted by ${key}, ${this.#descending ? "descending" : "ascending"}`);
   }
 
   #redraw() {
@@ -141,7 +141,7 @@ export class HeatMap {
     const index = this.#order[row];
     this.#cross.hidden = false;
     this.#cross.style.setProperty("left", `${((row + 0.5) / this.#order.length) * 100}%`);
-    this.#options.say(`${this.#scores.names[index]}, ${this.#words(index, column)}`);
+    this.#options.announce(`${this.#scores.names[index]}, ${this.#words(index, column)}`);
   }
 
   #words(index, column) {
@@ -156,10 +156,10 @@ export class HeatMap {
       hideTooltip();
       return;
     }
-    this.#tell(event, this.#order[row], column);
+    this.#showTooltip(event, this.#order[row], column);
   }
 
-  #tell(event, index, column) {
+  #showTooltip(event, index, column) {
     const name = el("strong", {}, this.#scores.names[index]);
     if (column < 2) {
       const rows = this.#scores.plugins.map(({ plugin, weighted }) => tooltipRow(plugin, count(weighted[index])));
@@ -214,7 +214,7 @@ export class HeatMap {
 
   #overGlance(event) {
     const [row, band] = this.#glanceCell(event);
-    this.#tell(event, this.#order[row], band + 1);
+    this.#showTooltip(event, this.#order[row], band + 1);
   }
 
   #intoGlance(event) {

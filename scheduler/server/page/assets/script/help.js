@@ -1,21 +1,21 @@
-// The keys.
+// Help for keyboard shortcuts.
 
 import { el } from "./dom.js";
 
 const KEYS = [
   ["/", "search pods and nodes"],
   ["1, 2, 3", "queue, decisions, cluster"],
-  ["p", "pause and go on, where decisions run by"],
-  ["t", "colours: as the system has it, light, dark"],
+  ["p", "pause or resume the list of decisions"],
+  ["t", "colours: system default, light, dark"],
   ["Arrows, Page, Home, End", "move in a heat map, a map or a table"],
   ["Ctrl + Home, Ctrl + End", "first and last node"],
-  ["Arrow up from the first row", "reach the heads; Enter there sorts"],
-  ["Enter", "open what is marked"],
+  ["Arrow up from the first row", "move to the column headers; Enter sorts"],
+  ["Enter", "open the selection"],
   ["?", "this list"],
   ["Esc", "close"],
 ];
 
-/** The dialog with the list of keys. */
+/** The dialog that lists the shortcuts. */
 export function helpDialog() {
   const rows = KEYS.map(([keys, words]) => el("div", {}, el("dt", {}, el("kbd", {}, keys)), el("dd", {}, words)));
   const close = el("button.quiet", { type: "submit" }, "Close");

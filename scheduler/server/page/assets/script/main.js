@@ -1,4 +1,4 @@
-// Puts the page together: which view is shown, and what all views share.
+// The web UI's entry point: routing and the services that views share.
 
 import { Bar } from "./bar.js";
 import { clusterView } from "./cluster_view.js";
@@ -16,14 +16,25 @@ import { Search } from "./search.js";
 import { sourceOf } from "./source.js";
 import { applyTheme } from "./theme.js";
 import { hideTooltip } from "./tooltip.js";
+import { podGroupView, queuesView } from "./volcano_view.js";
 
-const VIEWS = { "": queueView, decisions: decisionsView, decision: decisionView, pod: podView, cluster: clusterView, node: nodeView };
-const WITHIN = { decision: "decisions", pod: "", node: "cluster" };
-const TITLES = { "": "Queue", decisions: "Decisions", cluster: "Cluster" };
-const NEEDS = { decision: 2, pod: 3, node: 2 };
+const VIEWS = {
+  "": queueView,
+  decisions: decisionsView,
+  decision: decisionView,
+  pod: podView,
+  cluster: clusterView,
+  node: nodeView,
+  queues: queuesView,
+  podgroup: podGroupView,
+};
+const WITHIN = { decision: "decisions", pod: "", node: "cluster", podgroup: "queues" };
+const TITLES = { "": "Queue", decisions: "Decisions", cluster: "Cluster", queues: "Volcano queues" };
+const NEEDS = { decision: 2, pod: 3, node: 2, podgroup: 3 };
 
 const root = document.getElementById("main");
 const announcer = document.getElementById("announce");
+const skew = document.getElementById("skew");
 const source = sourceOf(document.getElementById("data").textContent);
 const help = helpDialog();
 let leave = () => {};
@@ -31,10 +42,10 @@ let views = 0;
 
 const app = {
   source,
-  /** Keeps a view informed of an answer. */
-  poll: (path, take, fail) => new Poll(source, path, take, { fail, state: (name, wait) => bar.state(name, wait) }),
-  /** Tells readers who don't see. */
-  say: (text) => {
+  /** Polls an API path for a view. */
+  poll: (path, onData, fail) => new Poll(source, path, onData, { fail, state: (name, wait) => bar.state(name, wait) }),
+  /** Announces text to screen readers. */
+  announce: (text) => {
     announcer.textContent = text;
   },
   go: (to) => {
@@ -43,8 +54,13 @@ const app = {
   title: (text) => {
     document.title = text ? `${text} · Berth` : "Berth";
   },
-  known: (overview) => bar.about(overview),
-  /** A view stands: focus goes to its heading, unless the page has only just opened. */
+  known: (overview) => {
+    bar.about(overview);
+    const warning = overview.versionWarning ?? "";
+    if (skew.textContent !== warning) fill(skew, el("p", {}, warning));
+    skew.hidden = warning === "";
+  },
+  /** Moves focus to a rendered view's heading, except on the initial page load. */
   arrived: () => {
     if (views > 1) root.querySelector("h1")?.focus({ preventScroll: true });
   },
@@ -85,7 +101,7 @@ const KEYS = {
 
 document.addEventListener("keydown", (event) => {
   if (event.ctrlKey || event.metaKey || event.altKey || document.querySelector("dialog[open]")) return;
-  // A field keeps the focus until the next frame when its dialog closes: what is typed by then isn't meant for it.
+  // A field keeps the focus for one frame after its dialog closes. Keys pressed in that time are shortcuts.
   if (event.target.matches?.("input:not([type=radio], dialog *), select, textarea")) return;
   if (!Object.hasOwn(KEYS, event.key)) return;
   event.preventDefault();

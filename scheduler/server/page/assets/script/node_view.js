@@ -1,4 +1,4 @@
-// A node: how full it is, the pods on it, and the latest decisions for it.
+// The node view: utilization, pods and recent decisions.
 
 import { Cluster } from "./cluster_model.js";
 import { list, row } from "./decisions_view.js";
@@ -16,11 +16,11 @@ export function nodeView(root, { parts }, app) {
   const body = el("tbody");
   const none = notice("No decision on record chose this node.");
   const polls = [
-    app.poll("nodes", (data) => fill(about, fullness(new Cluster(data), name)), (problem) => fill(about, notice(problem.message, "warn"))),
+    app.poll("nodes", (data) => fill(about, fullness(new Cluster(data), name)), (error) => fill(about, notice(error.message, "warn"))),
     app.poll(
       apiPath(["nodes", name]),
       (data) => fill(pods, section(plural(data.pods.length, "pod"), data.pods.length > 0 ? names(data.pods, podLink, 60) : notice("No pods."))),
-      (problem) => fill(pods, notice(problem.message, "warn")),
+      (error) => fill(pods, notice(error.message, "warn")),
     ),
     app.poll(apiPath(["decisions"], { node: name, limit: "30" }), (page) => {
       none.hidden = page.items.length > 0;

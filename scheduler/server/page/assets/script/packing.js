@@ -1,4 +1,4 @@
-// How full the nodes are: each a cell of a canvas, in groups, coloured by what is requested of what can be allocated.
+// The utilization map: one canvas cell per node, grouped, and coloured by requested / allocatable.
 
 import { el, fill } from "./dom.js";
 import { amount, count, percent, plural } from "./format.js";
@@ -9,11 +9,11 @@ import { hideTooltip, showTooltip, tooltipRow } from "./tooltip.js";
 const HEAD = 30;
 const BETWEEN = 14;
 const AREA = 380;
-/** Up to so many nodes each is a tile with its name. */
+/** The maximum number of nodes that are drawn as named tiles. */
 const TILES = 120;
 const TILE = [112, 44];
 
-/** The map. `open(node)` when a node is chosen, `say` announces what the cursor is on. */
+/** The map. `open(node)` handles selection; `announce` reports the node under the cursor to screen readers. */
 export class PackingMap {
   #options;
   #canvas;
@@ -34,7 +34,7 @@ export class PackingMap {
     this.#canvas = el("canvas.packing-canvas", {
       role: "application",
       tabindex: 0,
-      "aria-label": "Map of the nodes by fullness. The arrow keys move from node to node, Enter opens one. The table below has the same.",
+      "aria-label": "Map of the nodes by allocation. The arrow keys move from node to node, Enter opens one. The table below has the same.",
       on: {
         pointermove: (event) => this.#hover(event),
         pointerleave: () => hideTooltip(),
@@ -76,14 +76,14 @@ export class PackingMap {
     }
   }
 
-  /** Places every node: as large cells as let all groups be seen at once, within reason. */
+  /** Lays out the nodes with the largest cell size, within limits, that keeps all groups visible. */
   #arrange(width) {
     const nodes = this.#groups.reduce((sum, { rows }) => sum + rows.length, 0);
     const tiles = nodes <= TILES;
     const wanted = tiles ? TILE[0] : Math.max(8, Math.min(46, Math.sqrt((width * AREA) / Math.max(1, nodes))));
     this.#gap = wanted < 14 ? 1 : 2;
     this.#columns = Math.max(1, Math.floor((width + this.#gap) / (wanted + this.#gap)));
-    // Where a row is full it reaches from edge to edge.
+    // A full row spans the whole width.
     this.#cell = (width + this.#gap) / this.#columns - this.#gap;
     this.#line = tiles ? TILE[1] : this.#cell;
     this.#places = [];
@@ -165,7 +165,7 @@ export class PackingMap {
     }
   }
 
-  /** The sign of a node that takes no pods. */
+  /** Draws the marker of an unschedulable node. */
   #hatch(context, x, y, width, colour) {
     const height = this.#line;
     context.save();
@@ -197,10 +197,10 @@ export class PackingMap {
     const index = this.#at(event);
     this.#canvas.classList.toggle("over", index >= 0);
     if (index < 0) hideTooltip();
-    else this.#tell(this.#places[index].row, event.clientX, event.clientY);
+    else this.#showTooltip(this.#places[index].row, event.clientX, event.clientY);
   }
 
-  #tell(row, x, y) {
+  #showTooltip(row, x, y) {
     const model = this.#model;
     const lines = model.resources.map((resource) => {
       const used = amount(resource, model.used(resource, row));
@@ -263,13 +263,13 @@ export class PackingMap {
     if (above < 0) scrollBy(0, above);
     else if (below > 0) scrollBy(0, below);
     const { left, top } = this.#canvas.getBoundingClientRect();
-    this.#tell(row, left + x + this.#cell, top + y + this.#line);
+    this.#showTooltip(row, left + x + this.#cell, top + y + this.#line);
     const state = model.unschedulable[row] ? ", unschedulable" : "";
-    this.#options.say(`${model.names[row]}, ${group.name}: ${percent(model.share(row))} requested${state}`);
+    this.#options.announce(`${model.names[row]}, ${group.name}: ${percent(model.share(row))} requested${state}`);
   }
 }
 
-/** A text as far as it has room. */
+/** Truncates text to the available width. */
 function shortened(context, text, width) {
   if (context.measureText(text).width <= width) return text;
   let length = text.length;
@@ -277,7 +277,7 @@ function shortened(context, text, width) {
   return `${text.slice(0, length)}…`;
 }
 
-/** How many nodes are how full, as bars. */
+/** Renders a histogram of node utilization. */
 export function histogram(shares) {
   const bins = new Array(10).fill(0);
   for (const share of shares) bins[Math.max(0, Math.min(9, Math.floor(share * 10)))] += 1;
@@ -287,5 +287,5 @@ export function histogram(shares) {
     const bar = el("span.bin-bar", { style: { height: `${(nodes / most) * 100}%`, "background-color": shade((bin + 0.5) / 10).back } });
     return el("li.bin", { title: label }, el("span.bin-count", {}, nodes > 0 ? count(nodes) : ""), el("span.bin-track", {}, bar), el("span.bin-name", {}, `${bin * 10}`));
   });
-  return fill(el("ol.histogram", { "aria-label": "Nodes by fullness in per cent" }), bars);
+  return fill(el("ol.histogram", { "aria-label": "Nodes by allocation in per cent" }), bars);
 }

@@ -1,4 +1,4 @@
-// Small parts that several views are made of.
+// Small components that views share.
 
 import { el } from "./dom.js";
 import { count, podParts, relative } from "./format.js";
@@ -13,7 +13,7 @@ const RESULTS = {
   Unknown: ["?", "quiet"],
 };
 
-/** What became of an attempt: a sign, a colour and the word. */
+/** Renders an attempt's result as an icon, a colour and a label. */
 export function badge(result) {
   const [sign, tone] = RESULTS[result] ?? ["·", "quiet"];
   return el(`span.badge.${tone}`, {}, el("span", { "aria-hidden": "true" }, `${sign} `), result);
@@ -28,18 +28,18 @@ export function nodeLink(node) {
   return el("a.name", { href: href(["node", node]) }, node);
 }
 
-/** When something is to happen: what is past is due. */
+/** Renders a scheduled time. A time in the past is shown as due. */
 export function due(time, now) {
   return Date.parse(time) <= now ? el("time", { datetime: time, title: time }, "due") : ago(time, now);
 }
 
-/** A time as a distance from now, with the time itself in its title. */
+/** Renders a relative time, with the absolute time as its title. */
 export function ago(time, now) {
   if (!time) return el("span.dim", {}, "–");
   return el("time", { datetime: time, title: time }, relative(time, now));
 }
 
-/** A part of a page under a heading. */
+/** Renders a section with a heading. */
 export function section(title, ...children) {
   return el("section.card", {}, el("h2", {}, title), ...children);
 }
@@ -50,7 +50,7 @@ export function facts(pairs) {
   return el("dl.facts", {}, given.map(([name, value]) => el("div", {}, el("dt", {}, name), el("dd", {}, value))));
 }
 
-/** A table: `heads` are texts (a leading > aligns right), `rows` lists of what is in the cells. */
+/** Renders a table. `heads` are strings (a leading > aligns right); `rows` are lists of cell contents. */
 export function table(label, heads, rows) {
   const right = heads.map((head) => head.startsWith(">"));
   const titles = heads.map((head, index) => el(right[index] ? "th.number" : "th", { scope: "col" }, head.replace(">", "")));
@@ -66,31 +66,36 @@ export function table(label, heads, rows) {
   return el("div.scroll", { role: "region", tabindex: 0, "aria-label": label }, el("table", {}, head, el("tbody", {}, lines)));
 }
 
-/** Names that are many: the first, and the others when asked for. */
+/** Renders the first names of a long list, and the rest on demand. */
 export function names(items, link, most = 8) {
   const first = el("span.names", {}, items.slice(0, most).map(link));
   if (items.length <= most) return first;
   const more = el("button.link", { type: "button" }, `and ${count(items.length - most)} more`);
   more.addEventListener("click", () => {
-    // A thousand links are enough for anybody; more would make the page slow.
+    // More than a thousand links would make the page slow.
     more.replaceWith(...items.slice(most, most + 1000).map(link));
   });
   first.append(more);
   return first;
 }
 
-/** A bar of a share, with its words. */
+/** Renders a share as a labelled bar. */
 export function meter(share, label) {
   const bar = el("span.meter-fill", { style: { width: `${Math.max(0, Math.min(1, share)) * 100}%` } });
   return el("span.meter", { role: "img", "aria-label": label }, bar);
 }
 
-/** What is shown while there is nothing to show. */
+/** Renders a placeholder or error message. */
 export function notice(text, tone = "") {
   return el(tone ? `p.notice.${tone}` : "p.notice", {}, text);
 }
 
-/** Focus moves to what is new, so that a reader's eyes and ears do. */
+/** Renders a view's heading, which receives focus after navigation. */
 export function heading(kind, ...children) {
   return el("h1", { tabindex: -1 }, kind ? el("span.kind", {}, kind) : null, ...children);
+}
+
+/** Renders the shell lines that apply a suggestion. */
+export function commands(help) {
+  return (help.commands ?? []).map((line) => el("code.command", {}, line));
 }

@@ -1,9 +1,10 @@
-// A pod and its way through the scheduler.
+// The pod view: state and scheduling history.
 
 import { decisionParts } from "./decision_view.js";
 import { list, row } from "./decisions_view.js";
 import { el, fill } from "./dom.js";
 import { count } from "./format.js";
+import { groupLink, groupPlacement } from "./group_parts.js";
 import { ago, badge, due, facts, heading, nodeLink, notice, section } from "./parts.js";
 import { href } from "./route.js";
 import { apiPath } from "./source.js";
@@ -13,8 +14,8 @@ import { helpButton } from "./why_not.js";
 /** The view of #/pod/NAMESPACE/NAME. */
 export function podView(root, { parts, query }, app) {
   const [, namespace, name] = parts;
-  const ending = [];
-  const clear = () => ending.splice(0).forEach((end) => end());
+  const cleanups = [];
+  const clear = () => cleanups.splice(0).forEach((end) => end());
   const top = el("div");
   const rest = el("div");
   let latest = -1;
@@ -23,19 +24,19 @@ export function podView(root, { parts, query }, app) {
     (pod) => {
       fill(top, head(pod), about(pod), pod.state === "Pending" ? now(app, namespace, name) : null);
       const id = pod.latest?.summary.id ?? 0;
-      if (id === latest) return;
-      // The latest decision is drawn once: whoever reads in it is not disturbed.
+      if (id === latest && !pod.podGroup) return;
+      // The latest decision is drawn once, so that polling does not disturb the reader.
       latest = id;
       clear();
-      fill(rest, recorded(pod, query, app, ending), earlier(pod), events(pod));
+      fill(rest, recorded(pod, query, app, cleanups), earlier(pod), events(pod));
     },
-    (problem) => {
-      if (latest < 0) fill(top, heading("Pod", `${namespace}/${name}`), notice(problem.message, "warn"));
+    (error) => {
+      if (latest < 0) fill(top, heading("Pod", `${namespace}/${name}`), notice(error.message, "warn"));
     },
   );
   fill(root, top, rest);
   app.title(`${namespace}/${name}`);
-  fill(top, heading("Pod", `${namespace}/${name}`), notice("Reading what is known of the pod…"));
+  fill(top, heading("Pod", `${namespace}/${name}`), notice("Loading the pod…"));
   app.arrived();
   return () => {
     poll.end();
@@ -51,27 +52,30 @@ function about(pod) {
   const at = Date.now();
   return facts([
     ["Node", pod.node ? nodeLink(pod.node) : ""],
+    ["Pod group", pod.podGroup ? groupLink(pod.podGroup) : ""],
     ["Queue", pod.queue],
     ["Attempts", pod.attempts ? count(pod.attempts) : ""],
-    ["Next try", pod.nextTry ? due(pod.nextTry, at) : ""],
-    ["Waits for events of", (pod.waitsFor ?? []).join(", ")],
+    ["Next retry", pod.nextTry ? due(pod.nextTry, at) : ""],
+    ["Waiting on plugins", (pod.waitsFor ?? []).join(", ")],
     ["Priority", pod.priority ? count(pod.priority) : ""],
     ["Profile", pod.profile],
     ["Created", pod.created ? ago(pod.created, at) : ""],
-    ["Came to the queue", pod.added ? ago(pod.added, at) : ""],
+    ["Added to the queue", pod.added ? ago(pod.added, at) : ""],
   ]);
 }
 
 function now(app, namespace, name) {
-  return section("Now", helpButton(app.source, apiPath(["pods", namespace, name, "evaluation"]), app.say));
+  return section("Now", helpButton(app.source, apiPath(["pods", namespace, name, "evaluation"]), app.announce));
 }
 
-function recorded(pod, query, app, ending) {
-  if (!pod.latest) return notice(pod.state === "Unknown" ? "Nothing is known of this pod." : "No attempt is on record.");
+function recorded(pod, query, app, cleanups) {
+  if (pod.placement) return section("Placement", groupPlacement(pod.placement));
+  if (pod.podGroup && pod.latest) return section("Latest session", el("p", {}, pod.latest.summary.message));
+  if (!pod.latest) return notice(pod.state === "Unknown" ? "This pod is unknown to the scheduler." : "No attempt is on record.");
   const { id } = pod.latest.summary;
   const link = el("a", { href: href(["decision", id]) }, `decision ${id}`);
-  const asked = (node) => app.go(href(["decision", id], { node }));
-  const parts = decisionParts(pod.latest, query, app, ending, asked, { asksAnew: false });
+  const onSelect = (node) => app.go(href(["decision", id], { node }));
+  const parts = decisionParts(pod.latest, query, app, cleanups, onSelect, { offerEvaluation: false });
   return el("div.recorded", {}, el("h2.divider", {}, "Latest attempt, as recorded: ", link), parts);
 }
 

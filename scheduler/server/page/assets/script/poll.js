@@ -1,40 +1,40 @@
-// Asking again and again, without being a burden: only for what changed, less often while it fails, and not at all
-// while nobody looks.
+// Polling with conditional requests. It backs off after failures and pauses
+// while the tab is hidden.
 
 const INTERVAL = 2000;
 const LONGEST = 30000;
 
 /**
- * Keeps `take` informed of the answer at `path`.
+ * Polls `path` and calls `onData` whenever the response changes.
  *
- * `fail` is told of errors, and `state` of what goes on: "live", "paused", "hidden", "failing", or "report" where
- * nothing can change. A report is asked once.
+ * `fail` receives errors. `state` receives "live", "paused", "hidden", "failing", or "report" for
+ * a static report, which is read only once.
  */
 export class Poll {
   #source;
   #path;
-  #take;
+  #onData;
   #fail;
   #state;
   #tag = "";
   #timer = 0;
   #failures = 0;
   #paused = false;
-  #asking = null;
+  #controller = null;
   #ended = false;
   #seen = () => this.#visibility();
 
-  constructor(source, path, take, { fail = () => {}, state = () => {} } = {}) {
+  constructor(source, path, onData, { fail = () => {}, state = () => {} } = {}) {
     this.#source = source;
     this.#path = path;
-    this.#take = take;
+    this.#onData = onData;
     this.#fail = fail;
     this.#state = state;
     document.addEventListener("visibilitychange", this.#seen);
-    this.#ask();
+    this.#request();
   }
 
-  /** Asks for something else from now on, at once. */
+  /** Switches to another path and requests it immediately. */
   at(path) {
     if (path === this.#path) return;
     this.#path = path;
@@ -42,60 +42,64 @@ export class Poll {
     this.now();
   }
 
-  /** Asks at once. */
+  /** Sends a request immediately. */
   now() {
-    this.#asking?.abort();
-    clearTimeout(this.#timer);
-    this.#ask();
+    this.#cancel();
+    this.#request();
   }
 
   pause(paused) {
     if (this.#paused === paused) return;
     this.#paused = paused;
     if (paused) {
-      clearTimeout(this.#timer);
+      this.#cancel();
       this.#state("paused");
     } else this.now();
   }
 
   end() {
     this.#ended = true;
-    this.#asking?.abort();
-    clearTimeout(this.#timer);
+    this.#cancel();
     document.removeEventListener("visibilitychange", this.#seen);
+  }
+
+  /** Cancels the request in flight and the next one. */
+  #cancel() {
+    this.#controller?.abort();
+    clearTimeout(this.#timer);
   }
 
   #visibility() {
     if (this.#paused || this.#ended) return;
     if (document.hidden) {
-      clearTimeout(this.#timer);
+      this.#cancel();
       this.#state("hidden");
     } else this.now();
   }
 
-  async #ask() {
+  async #request() {
     if (this.#ended) return;
-    const asking = new AbortController();
-    this.#asking = asking;
+    const controller = new AbortController();
+    this.#controller = controller;
     try {
-      const answer = await this.#source.get(this.#path, { known: this.#tag, signal: asking.signal });
-      if (asking.signal.aborted) return;
+      const response = await this.#source.get(this.#path, { known: this.#tag, signal: controller.signal });
+      if (controller.signal.aborted) return;
       this.#failures = 0;
-      this.#tag = answer.tag;
+      this.#tag = response.tag;
       this.#state(this.#paused ? "paused" : this.#source.live ? "live" : "report");
-      if (!answer.unchanged) this.#take(answer.data);
-    } catch (problem) {
-      if (asking.signal.aborted) return;
+      if (!response.unchanged) this.#onData(response.data);
+    } catch (error) {
+      if (controller.signal.aborted) return;
       this.#failures += 1;
       this.#state("failing", this.#wait());
-      this.#fail(problem);
+      this.#fail(error);
     }
     if (this.#source.live && !this.#paused && !document.hidden) {
-      this.#timer = setTimeout(() => this.#ask(), this.#wait());
+      this.#timer = setTimeout(() => this.#request(), this.#wait());
     }
   }
 
-  /** Milliseconds until the next time; spread a little, so that many pages do not ask in step. */
+  /** Returns the milliseconds until the next request, with jitter so that clients do not synchronize. */
   #wait() {
     if (this.#failures === 0) return INTERVAL;
     return Math.min(LONGEST, INTERVAL * 2 ** this.#failures) * (0.8 + 0.4 * Math.random());

@@ -1,4 +1,4 @@
-// The queue at a glance, and what waits in it for which cause.
+// The queue view: a summary, and pending pods by cause.
 
 import { el, fill, keep } from "./dom.js";
 import { count, plural, podParts, span } from "./format.js";
@@ -12,7 +12,7 @@ const QUEUES = {
   backoff: "backing off",
   unschedulable: "unschedulable",
   gated: "gated",
-  inFlight: "being tried",
+  inFlight: "being scheduled",
   waitingOnPermit: "waiting on permit",
   binding: "binding",
 };
@@ -23,25 +23,25 @@ export function queueView(root, _route, app) {
   const bar = el("div.queue-bar");
   const groups = el("div.groups");
   const headline = heading("", "Queue");
-  const nothing = notice("Nothing waits.");
+  const nothing = notice("No pending pods.");
   nothing.hidden = true;
-  const failed = (problem) => {
+  const failed = (error) => {
     nothing.hidden = false;
-    nothing.textContent = problem.message;
+    nothing.textContent = error.message;
   };
   const overview = app.poll("overview", (data) => {
     app.known(data);
     fill(glance, numbers(data));
   }, failed);
   const pending = app.poll("pending", (data) => {
-    nothing.textContent = "Nothing waits: every pod has a node.";
+    nothing.textContent = "No pending pods: every pod has a node.";
     nothing.hidden = data.groups.length > 0;
     fill(bar, queues(data.queues ?? {}));
     const stamp = ({ count: pods, cause, queues: where, attempts }) => JSON.stringify([pods, cause, where, attempts]);
     keep(groups, data.groups, (group) => `${group.shape} ${group.profile} ${group.cause}`, stamp, (group) => card(group, app));
   }, failed);
   const notes = app.source.notes.map((note) => el("li", {}, note));
-  const beforehand = notes.length > 0 ? el("div.card", {}, el("h2", {}, "Changed beforehand"), el("ul.plain", {}, notes)) : null;
+  const beforehand = notes.length > 0 ? el("div.card", {}, el("h2", {}, "What-if changes"), el("ul.plain", {}, notes)) : null;
   fill(root, headline, beforehand, glance, bar, el("h2", {}, "Waiting, by cause"), nothing, groups);
   app.arrived();
   return () => {
@@ -87,7 +87,7 @@ function card(group, app) {
     el("span", {}, where.map(([queue, size]) => `${count(size)} ${QUEUES[queue] ?? queue}`).join(", ")),
     group.attempts ? el("span", {}, plural(group.attempts, "attempt")) : null,
     group.oldest ? el("span", {}, `oldest ${span((now - Date.parse(group.oldest)) / 1000)}`) : null,
-    group.nextTry ? el("span", {}, "next try ", due(group.nextTry, now)) : null,
+    group.nextTry ? el("span", {}, "next retry ", due(group.nextTry, now)) : null,
   ];
   const pods = (group.pods ?? []).length > 0 ? group.pods : [group.example];
   return el(
@@ -100,7 +100,7 @@ function card(group, app) {
       el("p.cause", {}, group.cause),
       el("p.meta", {}, meta),
       el("p.small", {}, (group.plugins ?? []).map((plugin) => el("span.chip", {}, plugin)), " ", names(pods, podLink, 3)),
-      helpButton(app.source, apiPath(["pods", namespace, name, "evaluation"]), app.say),
+      helpButton(app.source, apiPath(["pods", namespace, name, "evaluation"]), app.announce),
     ),
   );
 }

@@ -1,4 +1,4 @@
-// Finding a pod or a node by a part of its name.
+// Search for pods and nodes by partial name.
 
 import { el, fill, freshId } from "./dom.js";
 import { count, podParts } from "./format.js";
@@ -18,8 +18,8 @@ export class Search {
   #items = [];
   #chosen = 0;
   #timer = 0;
-  #asking = null;
-  /** The text that what is listed was found for. */
+  #controller = null;
+  /** The query that produced the listed results. */
   #shown = "";
 
   constructor(app) {
@@ -41,7 +41,7 @@ export class Search {
     this.#dialog.addEventListener("click", (event) => {
       if (event.target === this.#dialog) this.#dialog.close();
     });
-    // This is told later than it happens: the dialog can be open again, and asking.
+    // The event is asynchronous: the dialog may have reopened and have a request in flight.
     this.#dialog.addEventListener("close", () => {
       if (!this.#dialog.open) this.#stop();
     });
@@ -68,7 +68,7 @@ export class Search {
 
   #stop() {
     clearTimeout(this.#timer);
-    this.#asking?.abort();
+    this.#controller?.abort();
   }
 
   async #search() {
@@ -78,29 +78,29 @@ export class Search {
       this.#show(text, [], [HINT]);
       return;
     }
-    const asking = new AbortController();
-    this.#asking = asking;
+    const controller = new AbortController();
+    this.#controller = controller;
     try {
       const path = apiPath(["search"], { text, limit: MOST });
-      const { data } = await this.#app.source.get(path, { signal: asking.signal });
-      if (asking.signal.aborted) return;
+      const { data } = await this.#app.source.get(path, { signal: controller.signal });
+      if (controller.signal.aborted) return;
       this.#found(text, data);
-    } catch (problem) {
-      if (!asking.signal.aborted) this.#show(text, [], [problem.message]);
+    } catch (error) {
+      if (!controller.signal.aborted) this.#show(text, [], [error.message]);
     }
   }
 
   #found(text, { pods = [], podCount = 0, nodes = [], nodeCount = 0 }) {
     const foundPods = pods.map(({ pod, state, node = "" }) => ({ kind: "pod", text: pod, place: placeOf(state, node), to: toPod(pod) }));
     const foundNodes = nodes.map((node) => ({ kind: "node", text: node, place: "", to: href(["node", node]) }));
-    // Pods of a node's own bear its name at their end: who types it means the node.
+    // Static pod names end with the node's name, so a node that matches by prefix is listed first.
     const begins = (name = "") => name.toLowerCase().startsWith(text.toLowerCase());
     const nodesFirst = begins(nodes[0]) && !pods.some(({ pod }) => begins(pod) || begins(podParts(pod)[1]));
     const items = nodesFirst ? [...foundNodes, ...foundPods] : [...foundPods, ...foundNodes];
     const notes = [more(podCount - pods.length, "pod"), more(nodeCount - nodes.length, "node")].filter((note) => note !== "");
-    this.#show(text, items, items.length > 0 ? notes : ["Nothing the scheduler knows is called so."]);
+    this.#show(text, items, items.length > 0 ? notes : ["No pod or node matches."]);
     const all = podCount + nodeCount;
-    this.#app.say(all === 0 ? "Nothing found" : `${count(all)} found`);
+    this.#app.announce(all === 0 ? "Nothing found" : `${count(all)} found`);
   }
 
   #show(text, items, notes) {
@@ -143,12 +143,12 @@ export class Search {
     event.preventDefault();
   }
 
-  /** Opens what is marked; where the text has changed since it was listed, what is found for it now. */
+  /** Opens the selected result, searching again first if the query has changed. */
   async #enter() {
     const text = this.#text;
     if (text !== this.#shown) await this.#search();
     if (text !== this.#text || text !== this.#shown || !this.#dialog.open) return;
-    // A pod that is gone can still have decisions on record.
+    // A deleted pod can still have recorded decisions.
     const to = this.#items[this.#chosen]?.to ?? (text.includes("/") ? toPod(text) : null);
     if (to === null) return;
     this.#dialog.close();
@@ -162,9 +162,9 @@ function toPod(pod) {
 
 function placeOf(state, node) {
   if (state === "Scheduled") return `on ${node}`;
-  return node === "" ? "pending" : `on its way to ${node}`;
+  return node === "" ? "pending" : `binding to ${node}`;
 }
 
 function more(left, what) {
-  return left === 0 ? "" : `and ${count(left)} more ${what}${left === 1 ? "" : "s"}: a longer part finds fewer`;
+  return left === 0 ? "" : `and ${count(left)} more ${what}${left === 1 ? "" : "s"}: type more to narrow the search`;
 }

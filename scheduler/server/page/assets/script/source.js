@@ -1,41 +1,41 @@
-// Where the data come from: the scheduler's decisions API, or the answers that a report carries with it.
+// Data sources: the scheduler's decisions API, or the responses embedded in a report.
 
 import { podParts } from "./format.js";
 
-/** The API next to the page. */
+/** The API of the server that serves the web UI. */
 export class LiveSource {
   live = true;
   title = "";
   notes = [];
 
   /**
-   * The answer at a path under /explain/v1/, with its tag. `known` is a tag that the caller has the answer of:
-   * where nothing changed there is none. Throws SourceError.
+   * Returns the data and ETag of a path under /explain/v1/. `known` is the caller's cached ETag:
+   * if it still matches, no data is returned. Throws SourceError.
    */
   async get(path, { known = "", signal } = {}) {
     const headers = known === "" ? {} : { "If-None-Match": known };
-    let answer;
+    let response;
     try {
-      answer = await fetch(`explain/v1/${path}`, { headers, signal, cache: "no-store", credentials: "same-origin" });
-    } catch (problem) {
-      if (signal?.aborted) throw problem;
+      response = await fetch(`explain/v1/${path}`, { headers, signal, cache: "no-store", credentials: "same-origin" });
+    } catch (error) {
+      if (signal?.aborted) throw error;
       throw new SourceError(0, "The scheduler can't be reached.");
     }
-    if (answer.status === 304) return { unchanged: true, tag: known };
-    if (!answer.ok) throw new SourceError(answer.status, await complaint(answer));
-    return { unchanged: false, tag: answer.headers.get("ETag") ?? "", data: await answer.json() };
+    if (response.status === 304) return { unchanged: true, tag: known };
+    if (!response.ok) throw new SourceError(response.status, await errorMessage(response));
+    return { unchanged: false, tag: response.headers.get("ETag") ?? "", data: await response.json() };
   }
 }
 
-/** What a report carries: answers by path, each compressed until it is asked for. */
+/** A report's embedded responses by path, decompressed on demand. */
 export class ReportSource {
   live = false;
-  #answers;
+  #responses;
 
   constructor({ title, answers, notes }) {
     this.title = title;
     this.notes = notes;
-    this.#answers = new Map(Object.entries(answers));
+    this.#responses = new Map(Object.entries(answers));
   }
 
   async get(path, { known = "" } = {}) {
@@ -43,39 +43,39 @@ export class ReportSource {
     const [quoted, query = ""] = path.split("?");
     const place = quoted.split("/").map(decodeURIComponent).join("/");
     if (place === "search") return { unchanged: false, tag: "report", data: await this.#found(new URLSearchParams(query)) };
-    const data = await this.#answer(place);
+    const data = await this.#read(place);
     if (place === "decisions") return { unchanged: false, tag: "report", data: filtered(data, query) };
     return { unchanged: false, tag: "report", data: await this.#whole(place, data) };
   }
 
-  async #answer(place) {
-    const packed = this.#answers.get(place);
-    if (packed === undefined) throw new SourceError(404, place.endsWith("/evaluation") ? "It was not worked out." : "This report does not have it.");
+  async #read(place) {
+    const packed = this.#responses.get(place);
+    if (packed === undefined) throw new SourceError(404, place.endsWith("/evaluation") ? "It was not computed." : "This report does not have it.");
     return unpacked(packed);
   }
 
-  /** What the API does to find pods and nodes, with those that the report has. */
+  /** Emulates the API's search on the report's pods and nodes. */
   async #found(query) {
     const [text, limit] = [query.get("text").toLowerCase(), Number(query.get("limit"))];
     const matching = (names, start) =>
       names.filter((name) => name.toLowerCase().includes(text)).sort((a, b) => start(b) - start(a) || (a < b ? -1 : 1));
-    const places = [...this.#answers.keys()].filter((place) => !place.endsWith("/evaluation"));
+    const places = [...this.#responses.keys()].filter((place) => !place.endsWith("/evaluation"));
     const below = (folder) => places.filter((place) => place.startsWith(folder)).map((place) => place.slice(folder.length));
     const pods = matching(below("pods/"), (pod) => pod.toLowerCase().startsWith(text) || podParts(pod)[1].toLowerCase().startsWith(text));
     const nodes = matching(below("nodes/"), (name) => name.toLowerCase().startsWith(text));
-    const shown = pods.slice(0, limit).map(async (pod) => ({ ...(await this.#answer(`pods/${pod}`)), pod }));
+    const shown = pods.slice(0, limit).map(async (pod) => ({ ...(await this.#read(`pods/${pod}`)), pod }));
     return { pods: await Promise.all(shown), podCount: pods.length, nodes: nodes.slice(0, limit), nodeCount: nodes.length };
   }
 
-  /** A pod comes with its latest decision, which is in the report once. */
+  /** Adds a pod's latest decision, which the report stores only once. */
   async #whole(place, data) {
     const [latest] = data.decisions ?? [];
     if (!place.startsWith("pods/") || latest === undefined || data.latest) return data;
-    return { ...data, latest: await this.#answer(`decisions/${latest.id}`) };
+    return { ...data, latest: await this.#read(`decisions/${latest.id}`) };
   }
 }
 
-/** An answer that can't be had: the HTTP status (0 where there was none) and words for people. */
+/** A failed request: the HTTP status (0 without a response) and a message for the user. */
 export class SourceError extends Error {
   constructor(status, message) {
     super(message);
@@ -83,33 +83,33 @@ export class SourceError extends Error {
   }
 }
 
-/** The source of this document. */
+/** Returns this document's data source. */
 export function sourceOf(text) {
   return text.trim() === "" ? new LiveSource() : new ReportSource(JSON.parse(text));
 }
 
-/** The path of something with its query; what is empty is left out. */
+/** Builds an API path with a query, omitting empty parameters. */
 export function apiPath(parts, query = {}) {
   const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== "");
   const place = parts.map(encodeURIComponent).join("/");
   return given.length === 0 ? place : `${place}?${new URLSearchParams(given)}`;
 }
 
-async function complaint(answer) {
+async function errorMessage(response) {
   const words = {
-    401: "Your credentials were not accepted. Open the page anew with berth page.",
-    403: "You may not read this. The right is get on the non-resource URL /explain/v1/*.",
-    404: "The scheduler does not know it, or no longer.",
-    429: "The scheduler is asked too often.",
-    503: "The scheduler can't answer at the moment.",
+    401: "Your credentials were not accepted. Reopen the web UI with berth page.",
+    403: "You may not read this. It requires the RBAC permission get on the non-resource URL /explain/v1/*.",
+    404: "Not found, or no longer stored.",
+    429: "Too many requests to the scheduler.",
+    503: "The scheduler is temporarily unavailable.",
   };
-  let told = {};
+  let body = {};
   try {
-    told = JSON.parse(await answer.text());
+    body = JSON.parse(await response.text());
   } catch {
-    // Not JSON: the status has to do.
+    // Not JSON: fall back to the status code.
   }
-  return told.error || words[answer.status] || `The scheduler answered with status ${answer.status}.`;
+  return body.error || words[response.status] || `The scheduler responded with status ${response.status}.`;
 }
 
 async function unpacked(text) {
@@ -120,7 +120,7 @@ async function unpacked(text) {
   return new Response(stream).json();
 }
 
-/** What the API does with the filters of decisions, on a list that is whole. */
+/** Emulates the API's decision filters on a complete list. */
 function filtered(page, query) {
   const wanted = new URLSearchParams(query);
   const before = Number(wanted.get("before") ?? Infinity);

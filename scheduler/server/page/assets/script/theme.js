@@ -1,4 +1,4 @@
-// Light or dark: as the system has it, unless the reader chose.
+// The light or dark theme: the user's choice, or the system default.
 
 const KEY = "berth-theme";
 const CHOICES = ["auto", "light", "dark"];
@@ -6,7 +6,7 @@ const dark = matchMedia("(prefers-color-scheme: dark)");
 const listeners = new Set();
 let choice = stored();
 
-/** What the reader chose: auto, light or dark. */
+/** Returns the user's choice: auto, light or dark. */
 export function themeChoice() {
   return choice;
 }
@@ -16,24 +16,24 @@ export function isDark() {
   return choice === "auto" ? dark.matches : choice === "dark";
 }
 
-/** The next of the choices. */
+/** Switches to the next theme. */
 export function switchTheme() {
   choice = CHOICES[(CHOICES.indexOf(choice) + 1) % CHOICES.length];
   try {
     localStorage.setItem(KEY, choice);
   } catch {
-    // A file, or a browser that keeps nothing: the choice lasts as long as the page.
+    // Storage is unavailable, so the choice lasts only until the page is reloaded.
   }
   applyTheme();
 }
 
-/** Calls back whenever the colours change; the answer ends that. */
+/** Subscribes to theme changes and returns a function that unsubscribes. */
 export function onTheme(listener) {
   listeners.add(listener);
   return () => listeners.delete(listener);
 }
 
-/** Puts the theme in force. */
+/** Applies the theme. */
 export function applyTheme() {
   document.documentElement.dataset.theme = isDark() ? "dark" : "light";
   for (const listener of listeners) listener();

@@ -1,10 +1,10 @@
-// What happened when: the steps of an attempt, and a pod's way through the queue.
+// Timelines: the steps of an attempt, and a pod's queue history.
 
 import { el } from "./dom.js";
 import { clock, count, plural, seconds } from "./format.js";
 import { ago } from "./parts.js";
 
-/** The steps of an attempt, each as long as it took. */
+/** Renders the steps of an attempt, sized by duration. */
 export function steps(list) {
   const total = list.reduce((sum, step) => sum + step.seconds, 0);
   let begun = 0;
@@ -28,20 +28,20 @@ export function steps(list) {
 }
 
 const WORDS = {
-  Added: "Came to the queue",
-  Gated: "Held back by a gate",
+  Added: "Added to the queue",
+  Gated: "Gated",
   Activated: "Moved to the active queue",
-  Popped: "Taken for an attempt",
-  Failed: "Came back from an attempt",
-  Woken: "Woken",
-  Kept: "Left waiting: the event does not help",
-  BackoffOver: "Backoff is over",
-  Flushed: "Tried again after waiting long",
+  Popped: "Attempt started",
+  Failed: "Attempt failed",
+  Woken: "Requeued",
+  Kept: "Not requeued: the event does not help",
+  BackoffOver: "Backoff expired",
+  Flushed: "Requeued after the unschedulable timeout",
   Bound: "Bound",
   Deleted: "Deleted",
 };
 
-/** A pod's way through the queue, the newest first. */
+/** Renders a pod's queue history, newest first. */
 export function queueHistory(events, now) {
   const items = [...events].reverse().map((event) => {
     const details = [

@@ -1,4 +1,4 @@
-// One tooltip for all canvases and grids. What it says is in labels as well: it is for those who see it.
+// The tooltip that all canvases and grids share. Screen readers get the same content from labels.
 
 import { el, fill } from "./dom.js";
 
@@ -19,7 +19,7 @@ export function hideTooltip() {
   box.hidden = true;
 }
 
-/** A line of a tooltip: what, and how much. */
+/** Renders a tooltip line with a label and a value. */
 export function tooltipRow(name, value) {
   return el("div.tooltip-row", {}, el("span", {}, name), el("span.number", {}, value));
 }

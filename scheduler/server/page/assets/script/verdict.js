@@ -1,12 +1,12 @@
-// The winner beside the runner-up and any node asked for, plugin by plugin.
+// Compares the winner with the runner-up and a selected node, plugin by plugin.
 
 import { runnerUp } from "./decision_model.js";
 import { breakable, el, fill, freshId } from "./dom.js";
 import { count, signed } from "./format.js";
 import { nodeLink } from "./parts.js";
 
-/** The comparison of a decision's nodes. `asked` is the node that the reader asked for, `chosen` told of another. */
-export function verdict(decision, scores, asked, chosen) {
+/** Renders the comparison. `selected` is the node that the user selected; `chosen` is called when that changes. */
+export function verdict(decision, scores, selected, chosen) {
   const winner = Math.max(0, scores.rows.get(decision.summary.node) ?? 0);
   const rest = runnerUp(scores, winner, decision.ties ?? []);
   const body = el("div");
@@ -14,7 +14,7 @@ export function verdict(decision, scores, asked, chosen) {
   const show = (name) => fill(body, comparison(scores, winner, rest, scores.rows.get(name) ?? null));
   const list = freshId("nodes");
   const input = el("input", { type: "search", list, placeholder: "any node", "aria-label": "Compare with node", spellcheck: "false" });
-  input.value = asked ?? "";
+  input.value = selected ?? "";
   const options = el("datalist", { id: list }, scores.names.slice(0, 200).map((name) => el("option", { value: name })));
   input.addEventListener("change", () => {
     const name = input.value.trim();
@@ -22,22 +22,22 @@ export function verdict(decision, scores, asked, chosen) {
     note.textContent = name === "" ? "" : verdictOn(decision, scores, name);
     show(name);
   });
-  note.textContent = asked ? verdictOn(decision, scores, asked) : "";
-  show(asked ?? "");
+  note.textContent = selected ? verdictOn(decision, scores, selected) : "";
+  show(selected ?? "");
   return el("div.verdict", {}, el("label.inline", {}, "Compare with ", input), options, note, body);
 }
 
-/** What is to be said of a node that was asked for. */
+/** Describes the result for the selected node. */
 function verdictOn(decision, scores, name) {
   if (scores.rows.has(name)) return "";
   const group = (decision.rejected ?? []).find(({ nodes }) => nodes.includes(name));
-  if (group) return `${name} was turned down by ${group.plugin}: ${group.reasons.join(", ")}`;
+  if (group) return `${name} was rejected by ${group.plugin}: ${group.reasons.join(", ")}`;
   return `${name} is not among the nodes of this decision.`;
 }
 
-function comparison(scores, winner, rest, asked) {
+function comparison(scores, winner, rest, selected) {
   const shown = [winner];
-  for (const row of [rest, asked]) if (row !== null && !shown.includes(row)) shown.push(row);
+  for (const row of [rest, selected]) if (row !== null && !shown.includes(row)) shown.push(row);
   const against = shown.length > 1 ? shown[shown.length - 1] : null;
   const largest = Math.max(1, ...scores.plugins.map(({ weighted }) => (against === null ? 0 : Math.abs(weighted[winner] - weighted[against]))));
   const heads = shown.map((row, index) => {

@@ -2,9 +2,10 @@
 
 import { el } from "./dom.js";
 import { count, plural, relative } from "./format.js";
-import { names, nodeLink, notice, podLink, table } from "./parts.js";
+import { groupExplanation } from "./group_parts.js";
+import { commands, names, nodeLink, notice, podLink, table } from "./parts.js";
 
-/** All of a WhyNot. */
+/** Renders a WhyNot. */
 export function whyNot(view) {
   return [
     el("p.sentence", {}, view.sentence),
@@ -13,13 +14,13 @@ export function whyNot(view) {
     nearest(view.nearest),
     (view.spread ?? []).map(spread),
     (view.affinity ?? []).map(affinity),
-    turnedDownBy(view.rejected ?? []),
+    rejectedBy(view.rejected ?? []),
     (view.notTried ?? []).map((text) => el("p.dim.small", {}, `Not tried: ${text}`)),
   ];
 }
 
-/** A button that asks for a fresh evaluation of a pod and shows what comes of it in its place. */
-export function helpButton(source, path, say) {
+/** Renders a button that requests a fresh evaluation of a pod and is replaced by the result. */
+export function helpButton(source, path, announce) {
   const label = source.live ? "What would help?" : "Why, and what would help?";
   const place = el("div.help");
   const button = el("button.quiet", { type: "button" }, label);
@@ -29,11 +30,11 @@ export function helpButton(source, path, say) {
     try {
       const { data } = await source.get(path);
       place.replaceChildren(el("div.fresh", {}, fresh(data, source)));
-      say(data.whyNot?.sentence ?? "It would be placed now.");
-    } catch (problem) {
+      announce(data.group?.sentence ?? data.whyNot?.sentence ?? "It would be placed now.");
+    } catch (error) {
       button.disabled = false;
       button.textContent = "Try again: what would help?";
-      place.replaceChildren(button, notice(problem.message, "warn"));
+      place.replaceChildren(button, notice(error.message, "warn"));
     }
   });
   place.append(button);
@@ -42,22 +43,23 @@ export function helpButton(source, path, say) {
 
 function fresh(evaluation, source) {
   const text = source.live
-    ? `Evaluated anew, ${relative(evaluation.time, Date.now())}. Nothing was changed by asking.`
-    : "As things are once all other pods have been tried.";
+    ? `Fresh evaluation, ${relative(evaluation.time, Date.now())}. The cluster was not changed.`
+    : "Evaluated after all other pods were tried.";
   const when = el("p.dim.small", {}, text);
+  if (evaluation.group) return [when, el("p", {}, evaluation.decision.summary.message), groupExplanation(evaluation.group)];
   const room = preemption(evaluation.preemption);
   if (evaluation.whyNot) return [when, whyNot(evaluation.whyNot), room];
   const { node, result } = evaluation.decision.summary;
-  if (result !== "Scheduled") return [when, turnedDown(evaluation.decision), room];
+  if (result !== "Scheduled") return [when, rejection(evaluation.decision), room];
   return [when, el("p.sentence", {}, "It would be placed now", node ? [" on ", nodeLink(node)] : null, ".")];
 }
 
-/** Where nothing more is known than who turned the pod down. */
-function turnedDown({ summary, rejected = [] }) {
-  return [el("p.sentence", {}, summary.message), turnedDownBy(rejected)];
+/** Renders a decision for which only the rejecting plugins are known. */
+function rejection({ summary, rejected = [] }) {
+  return [el("p.sentence", {}, summary.message), rejectedBy(rejected)];
 }
 
-function turnedDownBy(rejected) {
+function rejectedBy(rejected) {
   if (rejected.length === 0) return null;
   const rows = rejected.map(({ plugin, reasons, words, nodes }) => [
     count(nodes.length),
@@ -65,7 +67,7 @@ function turnedDownBy(rejected) {
     el("span", {}, reasons.join("; "), words ? el("span.dim", {}, ` (${words})`) : null),
     names(nodes, nodeLink, 3),
   ]);
-  return [el("h3", {}, "Turned down"), table("Nodes that turn it down", [">Nodes", "By", "Reason", "Which"], rows)];
+  return [el("h3", {}, "Rejected"), table("Nodes that reject it", [">Nodes", "By", "Reason", "Which"], rows)];
 }
 
 function helps({ helps = [], tried = 0 }) {
@@ -75,7 +77,7 @@ function helps({ helps = [], tried = 0 }) {
   const items = helps.map((help) => {
     const opens = help.opens > 0 ? el("span.opens", {}, `opens ${plural(help.opens, "node")}`) : null;
     const where = (help.nodes ?? []).length > 0 ? el("div.small", {}, names(help.nodes, nodeLink, 4)) : null;
-    return el("li", {}, el("div.help-line", {}, el("span", {}, help.sentence), opens), where);
+    return el("li", {}, el("div.help-line", {}, el("span", {}, help.sentence), opens), where, commands(help));
   });
   return [el("h3", {}, "What would help"), el("ul.helps", {}, items)];
 }
@@ -96,7 +98,7 @@ function preemption(view) {
     el("p", {}, `${view.sentence}.`),
     rows.length > 0 ? table("Where preemption would help", heads, rows) : null,
     candidateCount > rows.length ? el("p.dim.small", {}, `and ${count(candidateCount - rows.length)} more`) : null,
-    (view.notAsked ?? []).map((name) => el("p.dim.small", {}, `Not asked: ${name}, which may make room as well`)),
+    (view.notAsked ?? []).map((name) => el("p.dim.small", {}, `Not called: ${name}, which may make room as well`)),
   ];
 }
 

@@ -1,0 +1,1 @@
+"""Random faults against two replicas on a real control plane. See README.md."""

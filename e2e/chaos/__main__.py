@@ -1,0 +1,81 @@
+"""Inject seeded random faults into two Berth replicas and check the history. Exits with 1 on any violation."""
+
+from __future__ import annotations
+
+import argparse
+import itertools
+import logging
+import tempfile
+import time
+from collections import Counter
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from e2e import tools
+from e2e.chaos import checker
+from e2e.chaos.faults import KINDS
+from e2e.chaos.history import Audit, Lease, Pod, Write
+from e2e.chaos.runner import Plan, count_faults, run
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
+
+    from e2e.chaos.history import History
+
+_EXAMPLES = 5
+
+
+def main(arguments: Sequence[str] | None = None) -> int:
+    """Run the command line and return the exit code."""
+    parser = argparse.ArgumentParser(prog="python -m e2e.chaos", description=__doc__)
+    parser.add_argument("--faults", type=int, default=1000, help="faults that must take effect (default %(default)s)")
+    parser.add_argument("--seed", type=int, default=1, help="seed of faults and churn (default %(default)s)")
+    parser.add_argument("--kinds", nargs="+", choices=KINDS, default=KINDS, metavar="KIND", help="any of %(choices)s")
+    parser.add_argument("--no-fence", action="store_true", help="negative control: a deposed leader keeps writing")
+    parser.add_argument("--output", type=Path, default=Path("build/chaos"), help="for logs (default %(default)s)")
+    options = parser.parse_args(arguments)
+    if options.faults < 1:
+        parser.error("--faults must be at least 1")
+    options.output.mkdir(parents=True, exist_ok=True)
+    directory = Path(tempfile.mkdtemp(prefix=f"seed-{options.seed}-", dir=options.output)).resolve()
+    print(f"logs and history: {directory}", flush=True)
+    plan = Plan(faults=options.faults, seed=options.seed, kinds=tuple(options.kinds), fence=not options.no_fence)
+    try:
+        history = run(plan, directory)
+    except tools.ToolError as exc:
+        parser.exit(1, f"error: {exc}\n")
+    faults, violations = count_faults(history), checker.check(history)
+    _print_table(f"Faults that took effect: {faults.total()}", {kind: faults[kind] for kind in plan.kinds})
+    _print_table("Activity", _activity(history))
+    _print_violations(violations)
+    return 1 if violations else 0
+
+
+def _activity(history: History) -> dict[str, int]:
+    holders = (record.holder for record in history if isinstance(record, Lease) and record.holder)
+    return {
+        "seconds": round(history[-1].time - history[0].time),
+        "pods bound": len({record.name for record in history if isinstance(record, Pod) and record.node}),
+        "gangs bound": len({one.gang for one in history if isinstance(one, Pod) and one.gang and one.node}),
+        "leader changes": sum(old != new for old, new in itertools.pairwise(holders)),
+        "audits": sum(isinstance(record, Audit) for record in history),
+        **Counter(f"writes over {record.protocol}" for record in history if isinstance(record, Write)),
+    }
+
+
+def _print_violations(violations: list[checker.Violation]) -> None:
+    by_check = {name: [found for found in violations if found.check == name] for name in checker.CHECKS}
+    _print_table(f"Violations: {len(violations)}", {name: len(found) for name, found in by_check.items()})
+    for found in by_check.values():
+        for violation in found[:_EXAMPLES]:
+            clock = time.strftime("%X", time.localtime(violation.time + time.time() - time.monotonic()))
+            print(f"{clock} (history time {violation.time:.3f}) {violation.check}: {violation.detail}")
+
+
+def _print_table(title: str, counts: Mapping[str, int]) -> None:
+    print(f"\n{title}", *(f"  {name:24}{count:7}" for name, count in counts.items()), sep="\n")
+
+
+if __name__ == "__main__":
+    logging.getLogger("asyncio").setLevel(logging.ERROR)  # It warns of every response to a replica that has gone.
+    raise SystemExit(main())

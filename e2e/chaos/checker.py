@@ -1,0 +1,181 @@
+"""Replay a history and report safety violations. The checker shares no code with the scheduler."""
+
+from __future__ import annotations
+
+import signal
+from collections import Counter, defaultdict
+from typing import TYPE_CHECKING, NamedTuple
+
+from e2e.chaos.history import Audit, Exit, Gang, Lease, Node, Pod, Queue, Unhandled, Write
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from e2e.chaos.history import History, Record
+
+OVERCOMMIT = "overcommit"
+DEPOSED_WRITE = "write after deposition"
+LOST_POD = "lost pod"
+LEAKED_ASSUMPTION = "leaked assumption"
+STALE_CACHE = "stale cache"
+STALE_CONDITION = "stale condition"
+NO_LEADER = "no leader"
+CRASH = "crash"
+PARTIAL_GANG = "partial gang"
+OVERTAKEN_GANG = "overtaken gang"
+OVER_CAPABILITY = "queue above capability"
+CHECKS = (
+    OVERCOMMIT,
+    DEPOSED_WRITE,
+    LOST_POD,
+    LEAKED_ASSUMPTION,
+    STALE_CACHE,
+    STALE_CONDITION,
+    NO_LEADER,
+    CRASH,
+    PARTIAL_GANG,
+    OVERTAKEN_GANG,
+    OVER_CAPABILITY,
+)
+
+
+class Violation(NamedTuple):
+    """A failed check."""
+
+    time: float
+    check: str
+    detail: str
+
+
+def check(history: History) -> list[Violation]:
+    """Return all violations in the history, oldest first."""
+    replays = (_Replay(), _GangReplay())
+    return [
+        Violation(record.time, *found) for record in history for replay in replays for found in replay.apply(record)
+    ]
+
+
+class _Replay:
+    """The cluster at one point of a history. Methods yield (check, detail) for each violation."""
+
+    def __init__(self) -> None:
+        self._nodes: dict[str, Node] = {}  # Includes deleted nodes, which a late bind can still name.
+        self._pods: dict[str, Pod] = {}
+        self._used: defaultdict[str, Counter[str]] = defaultdict(Counter)
+        self._lease = Lease(0.0, 0, "")
+        self._leaders: set[str] = set()
+
+    def apply(self, record: Record) -> Iterator[tuple[str, str]]:
+        match record:
+            case Node():
+                self._nodes[record.name] = record
+            case Pod():
+                yield from self._pod(record)
+            case Lease():
+                self._leaders.add(record.holder)
+                self._lease = max(self._lease, record, key=lambda lease: lease.revision)
+            case Write() if record.process != self._lease.holder:
+                yield DEPOSED_WRITE, f"{record.process} sent {record.request}; holder: {self._lease.holder or 'none'}"
+            case Audit() if not record.gauges:
+                yield NO_LEADER, "no replica holds the lease and serves metrics"
+            case Audit():
+                yield from self._audit(record)
+            case Exit() if not self._expected(record):
+                yield CRASH, f"{record.process} exited with code {record.code}"
+            case Unhandled():
+                yield CRASH, f"{record.process} logged: {record.line}"
+
+    def _pod(self, pod: Pod) -> Iterator[tuple[str, str]]:
+        old = self._pods.pop(pod.name, None)
+        if old and old.node:
+            self._used[old.node].subtract(old.requests)
+        if pod.deleted:
+            return
+        self._pods[pod.name] = pod
+        if not pod.node:
+            return
+        node = self._nodes[pod.node]
+        if not (old and old.node) and not self._fits(pod, node):
+            used = dict(self._used[node.name])
+            yield OVERCOMMIT, f"{pod.name} {pod.requests} was bound to {node.name}, using {used} of {node.capacity}"
+        self._used[node.name].update(pod.requests)
+        if pod.unschedulable:
+            yield STALE_CONDITION, f"{pod.name} is bound and has PodScheduled=False"
+
+    def _fits(self, pod: Pod, node: Node) -> bool:
+        used = self._used[node.name]
+        return all(used[name] + amount <= node.capacity.get(name, 0) for name, amount in pod.requests.items())
+
+    def _audit(self, audit: Audit) -> Iterator[tuple[str, str]]:
+        nodes = [node for node in self._nodes.values() if not node.deleted]
+        pending = [pod for pod in self._pods.values() if not pod.node and not pod.gang]
+        for pod in pending:
+            if fitting := [node.name for node in nodes if not node.cordoned and self._fits(pod, node)]:
+                yield LOST_POD, f"{pod.name} is pending although it fits on {fitting[0]}"
+        for name, gauge, expected in (
+            (LOST_POD if audit.gauges["pending"] < len(pending) else STALE_CACHE, "pending", len(pending)),
+            (LEAKED_ASSUMPTION, "assumed_pods", 0),
+            (STALE_CACHE, "pods", sum(bool(pod.node) for pod in self._pods.values())),
+            (STALE_CACHE, "nodes", len(nodes)),
+        ):
+            if audit.gauges[gauge] != expected:
+                yield name, f"{audit.process} reports {gauge}={audit.gauges[gauge]}, expected {expected}"
+
+    def _expected(self, ended: Exit) -> bool:
+        if ended.code == 1:
+            return ended.lease_disturbed and ended.process in self._leaders
+        return (ended.signal, ended.code) in ((signal.SIGTERM, 0), (signal.SIGKILL, -signal.SIGKILL))
+
+
+class _GangReplay:
+    """The gangs and queues at one point of a history. It assumes that some node always has room for a gang."""
+
+    def __init__(self) -> None:
+        self._queues: dict[str, Queue] = {}
+        self._gangs: dict[str, Gang] = {}
+        self._members: dict[str, Pod] = {}
+        self._ever_bound: defaultdict[str, set[str]] = defaultdict(set)
+
+    def apply(self, record: Record) -> Iterator[tuple[str, str]]:
+        match record:
+            case Queue():
+                self._queues[record.name] = record
+            case Gang():
+                self._gangs[record.name] = record
+            case Pod(deleted=True):
+                self._members.pop(record.name, None)
+            case Pod() if record.gang:
+                yield from self._member(record)
+            case Audit():
+                for gang in self._gangs.values():
+                    yield from self._audit(gang)
+
+    def _member(self, pod: Pod) -> Iterator[tuple[str, str]]:
+        if pod.node and pod.name not in self._ever_bound[pod.gang]:
+            self._ever_bound[pod.gang].add(pod.name)
+            queue = self._queues[self._gangs[pod.gang].queue]
+            if not self._admits(queue, [pod]):
+                yield OVER_CAPABILITY, f"binding {pod.name} took queue {queue.name} above {queue.capability}"
+            elif len(self._ever_bound[pod.gang]) == 1:
+                yield from self._gang_started(pod.gang, queue)
+        self._members[pod.name] = pod
+
+    def _gang_started(self, gang: str, queue: Queue) -> Iterator[tuple[str, str]]:
+        owed = [pod for pod in self._pods_of(queue) if not pod.node and self._ever_bound[pod.gang]]
+        if (others := {pod.gang for pod in owed} - {gang}) and not self._admits(queue, owed):
+            yield OVERTAKEN_GANG, f"{gang} took the room in queue {queue.name} that partly bound {min(others)} needs"
+
+    def _pods_of(self, queue: Queue) -> list[Pod]:
+        return [pod for pod in self._members.values() if self._gangs[pod.gang].queue == queue.name]
+
+    def _admits(self, queue: Queue, pods: list[Pod]) -> bool:
+        bound = [pod for pod in self._pods_of(queue) if pod.node]
+        return all(sum(pod.requests[name] for pod in bound + pods) <= limit for name, limit in queue.capability.items())
+
+    def _audit(self, gang: Gang) -> Iterator[tuple[str, str]]:
+        bound = len(self._ever_bound[gang.name])
+        pending = [pod for pod in self._members.values() if pod.gang == gang.name and not pod.node]
+        if 0 < bound < gang.min_member:
+            yield PARTIAL_GANG, f"{gang.name} has {bound} of {gang.min_member} members bound"
+        elif len(pending) == gang.min_member and self._admits(self._queues[gang.queue], pending):
+            yield LOST_POD, f"gang {gang.name} is pending although queue {gang.queue} has room"

@@ -1,0 +1,125 @@
+"""The records of a chaos run, and the file that stores them. Times are seconds on the harness's monotonic clock."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import asdict, dataclass
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+
+@dataclass(frozen=True)
+class Node:
+    """One revision of a node in etcd. `capacity` is empty for the node that holds extreme pods."""
+
+    time: float
+    name: str
+    capacity: dict[str, int]
+    cordoned: bool = False
+    deleted: bool = False
+
+
+@dataclass(frozen=True)
+class Pod:
+    """One revision of a pod in etcd. `unschedulable` means that it has the condition PodScheduled=False."""
+
+    time: float
+    name: str
+    requests: dict[str, int]
+    node: str = ""
+    unschedulable: bool = False
+    deleted: bool = False
+    gang: str = ""
+
+
+@dataclass(frozen=True)
+class Queue:
+    """A Volcano queue, recorded before it is created."""
+
+    time: float
+    name: str
+    capability: dict[str, int]
+
+
+@dataclass(frozen=True)
+class Gang:
+    """A PodGroup, recorded before it is created. It gets exactly `min_member` pods."""
+
+    time: float
+    name: str
+    queue: str
+    min_member: int
+
+
+@dataclass(frozen=True)
+class Write:
+    """A write request as it arrived at the proxy, whether or not the API server got it."""
+
+    time: float
+    process: str
+    request: str
+    protocol: str
+
+
+@dataclass(frozen=True)
+class Lease:
+    """An accepted update of the Lease. `holder` is the process that sent it, or empty for a release."""
+
+    time: float
+    revision: int
+    holder: str
+
+
+@dataclass(frozen=True)
+class Audit:
+    """The leader's gauges after faults and churn have paused. `gauges` is empty if no leader responded."""
+
+    time: float
+    process: str
+    gauges: dict[str, int]
+
+
+@dataclass(frozen=True)
+class Exit:
+    """The end of a replica.
+
+    `signal` is the terminating signal that the harness sent, or 0. `lease_disturbed` means that something outside
+    the process had just hindered its lease renewals.
+    """
+
+    time: float
+    process: str
+    code: int
+    signal: int = 0
+    lease_disturbed: bool = False
+
+
+@dataclass(frozen=True)
+class Unhandled:
+    """A log line that reports an unhandled exception."""
+
+    time: float
+    process: str
+    line: str
+
+
+@dataclass(frozen=True)
+class Fault:
+    """A fault that took effect between `start` and `time`."""
+
+    time: float
+    kind: str
+    start: float
+
+
+Record = Node | Pod | Queue | Gang | Write | Lease | Audit | Exit | Unhandled | Fault
+History = list[Record]
+
+
+def save(history: History, path: Path) -> None:
+    """Write the history as JSON lines."""
+    with path.open("w") as file:
+        for record in history:
+            print(json.dumps({"type": type(record).__name__, **asdict(record)}), file=file)

@@ -1,0 +1,62 @@
+"""Run `berth` with the changes that the chaos run needs and the product has no flags for.
+
+This is the only module of the package that imports the scheduler.
+"""
+
+from __future__ import annotations
+
+import math
+import sys
+from functools import partial
+from typing import TYPE_CHECKING
+
+from scheduler.app import service
+from scheduler.app.leadership import Leadership
+from scheduler.cli.main import main
+from scheduler.framework.interface import PreEnqueuePlugin
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
+    from scheduler.cache.pods import PodInfo
+
+
+class Raising(PreEnqueuePlugin):
+    """A plugin that raises for pods with "raising" in their name."""
+
+    name = "Raising"
+
+    def __init__(self, args: object, handle: object) -> None:
+        """Accept the arguments of a plugin factory."""
+
+    def pre_enqueue(self, pod: PodInfo) -> None:
+        if "raising" in pod.name:
+            raise RuntimeError("injected plugin failure")
+
+
+def _shorten_watch_timers() -> None:
+    """Detect a dead watch within seconds, which keeps audits short."""
+    service.WatchSettings = partial(service.WatchSettings, shortest=3, longest=5, margin=2)
+
+
+def _disable_fence() -> None:
+    """Make a process that has led once act as the leader until it is killed."""
+    run = Leadership.run
+
+    async def run_unfenced(self: Leadership, begin: Callable[[], Awaitable[None]], lost: Callable[[], None]) -> None:
+        async def lead_forever() -> None:
+            Leadership.leads = True
+            Leadership.write_window = math.inf
+            await begin()
+
+        await run(self, lead_forever, lambda: None)
+
+    Leadership.run = run_unfenced
+
+
+if __name__ == "__main__":
+    _shorten_watch_timers()
+    if "--no-fence" in sys.argv:
+        sys.argv.remove("--no-fence")
+        _disable_fence()
+    sys.exit(main())

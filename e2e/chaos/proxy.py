@@ -1,0 +1,162 @@
+"""The proxy between the replicas and the API server: it records writes and lease updates, and applies faults.
+
+Each process has its own port, which identifies it. All ports share one event loop, so a write that was sent before a
+takeover began is also recorded before that takeover.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import ssl
+import time
+from collections import defaultdict
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import partial
+from typing import TYPE_CHECKING
+
+import aiohttp
+
+from e2e.chaos.connections import Connection, Http1, Http2, Request
+from e2e.chaos.history import Lease, Write
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
+    from e2e.chaos.history import History
+    from e2e.chaos.tasks import Tasks
+    from e2e.controlplane import ControlPlane
+
+_REQUEST_HEADERS = ("accept", "authorization", "content-type", "user-agent")
+_RESPONSE_HEADERS = ("content-type", "retry-after")
+_SLOW_LEASE = 0.5
+"""Seconds after which a response to a lease request counts as a disturbance."""
+
+
+@dataclass(eq=False)
+class Rule:
+    """Handles matching requests in place of the API server."""
+
+    matches: Callable[[Request], bool]
+    handle: Callable[[Request], Awaitable[object]]
+    hits: int = 0
+
+
+class Proxy:
+    """Forwards requests unless one of `rules` matches, and watch events unless one of `event_filters` returns False.
+
+    `lease_disturbed` has, for each process, the last time that something outside it hindered a lease renewal.
+    """
+
+    def __init__(self, cluster: ControlPlane, session: aiohttp.ClientSession, history: History, tasks: Tasks) -> None:
+        self.rules: list[Rule] = []
+        self.event_filters: list[Callable[[Request, bytes], bool]] = []
+        self.connections: list[Connection] = []
+        self.watches: list[Request] = []
+        self.lease = Lease(0.0, 0, "")
+        self.lease_disturbed: defaultdict[str, float] = defaultdict(float)
+        self._server = cluster.server
+        self._session = session
+        self._history = history
+        self._tasks = tasks
+        self._client_tls = ssl.create_default_context(cafile=cluster.ca_path)
+        self._server_tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        self._server_tls.load_cert_chain(cluster.directory / "server.crt", cluster.directory / "server.key")
+        self._server_tls.set_alpn_protocols(["h2", "http/1.1"])
+
+    async def listen(self, process: str) -> asyncio.Server:
+        """Open a loopback port for a process."""
+        return await asyncio.start_server(partial(self._accept, process), "127.0.0.1", 0, ssl=self._server_tls)
+
+    def disturb_lease(self, process: str) -> None:
+        """Note that the process cannot be blamed if it loses the lease now."""
+        self.lease_disturbed[process] = time.monotonic()
+
+    async def deliver(self, request: Request) -> None:
+        """Send a request to the API server and discard the response."""
+        with suppress(aiohttp.ClientError):
+            async with await self._upstream(request) as response:
+                await response.read()
+
+    def _accept(self, process: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        kind = Http2 if writer.get_extra_info("ssl_object").selected_alpn_protocol() == "h2" else Http1
+        self._tasks.start(self._serve(kind(process, reader, writer)))
+
+    async def _serve(self, connection: Connection) -> None:
+        self.connections.append(connection)
+        watches = []
+        try:
+            with suppress(OSError):
+                async for request in connection.requests():
+                    if request.is_write:
+                        line = f"{request.method} {request.path}"
+                        self._history.append(Write(time.monotonic(), connection.process, line, connection.protocol))
+                    task = self._tasks.start(self._handle(request))
+                    if request.is_watch:
+                        watches.append(task)
+        finally:
+            self.connections.remove(connection)
+            connection.cut()
+            for task in watches:
+                task.cancel()
+
+    async def _handle(self, request: Request) -> None:
+        accepted = request.connection.accepts(request.stream)
+        rule = next((rule for rule in reversed(self.rules) if rule.matches(request)), None)
+        if accepted and rule is None:
+            await (self._forward_lease(request) if request.is_lease else self._forward(request))
+            return
+        if request.is_lease:
+            self.disturb_lease(request.connection.process)
+        if accepted:
+            rule.hits += 1
+            await rule.handle(request)
+
+    async def _forward_lease(self, request: Request) -> None:
+        process = request.connection.process
+        slow = asyncio.get_running_loop().call_later(_SLOW_LEASE, self.disturb_lease, process)
+        body = await self._forward(request)
+        slow.cancel()
+        if not body:
+            self.disturb_lease(process)
+        elif request.method != "GET":
+            stored = json.loads(body)
+            holder = process if stored["spec"].get("holderIdentity") else ""
+            self.lease = Lease(time.monotonic(), int(stored["metadata"]["resourceVersion"]), holder)
+            self._history.append(self.lease)
+
+    async def _forward(self, request: Request) -> bytes:
+        """Relay a request and its response. Return the response body if the request succeeded and is not a watch."""
+        try:
+            async with await self._upstream(request) as response:
+                headers = {name: response.headers[name] for name in _RESPONSE_HEADERS if name in response.headers}
+                if request.is_watch and response.ok:
+                    request.connection.send_head(request.stream, response.status, headers)
+                    await self._relay_events(request, response)
+                    return b""
+                body = await response.read()
+        except aiohttp.ClientError:
+            request.connection.cut()
+            return b""
+        request.respond(response.status, body, headers)
+        return body if response.ok else b""
+
+    async def _relay_events(self, request: Request, response: aiohttp.ClientResponse) -> None:
+        self.watches.append(request)
+        try:
+            async for line in response.content:
+                if not request.connection.silent and all(keep(request, line) for keep in self.event_filters):
+                    request.connection.send_body(request.stream, line)
+            request.connection.send_body(request.stream, b"", end=True)
+        finally:
+            self.watches.remove(request)
+
+    async def _upstream(self, request: Request) -> aiohttp.ClientResponse:
+        return await self._session.request(
+            request.method,
+            self._server + request.target,
+            data=request.body or None,
+            headers={name: request.headers[name] for name in _REQUEST_HEADERS if name in request.headers},
+            ssl=self._client_tls,
+        )

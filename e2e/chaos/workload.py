@@ -1,0 +1,131 @@
+"""Pod and node churn that keeps the cluster full, so that one double booking overcommits a node."""
+
+from __future__ import annotations
+
+import asyncio
+import http.client
+import itertools
+from typing import TYPE_CHECKING, Any
+
+from e2e import berth
+from e2e.chaos import extender
+from e2e.chaos.store import EXTREME, OVERFLOW
+from e2e.controlplane.api import ApiError
+from e2e.controlplane.nodes import node
+
+if TYPE_CHECKING:
+    import random
+    from collections.abc import Callable
+
+    from e2e.chaos.store import Store
+    from e2e.controlplane.api import ApiClient
+
+PODS, NODES = "/api/v1/namespaces/default/pods", "/api/v1/nodes"
+_NODE_COUNT = 24
+_POD_COUNT = 96
+_SIZES = (("500m", "1Gi"), ("500m", "3Gi"), ("1", "1Gi"), ("1", "2Gi"), ("1500m", "2Gi"))
+PRIORITY_CLASS = "urgent"
+_TICK = 0.25
+
+
+class Workload:
+    """Changes pods and nodes directly on the API server. Names are never reused."""
+
+    def __init__(self, api: ApiClient, store: Store, rng: random.Random) -> None:
+        self._api = api
+        self._store = store
+        self._rng = rng
+        self._numbers = itertools.count()
+
+    async def set_up(self) -> None:
+        """Create the priority class and the nodes."""
+        priority = {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", "value": 1000}
+        await self.create({**priority, "metadata": {"name": PRIORITY_CLASS}})
+        await self.create(node(EXTREME, taints=[{"key": EXTREME, "effect": "NoSchedule"}]))
+        for _ in range(_NODE_COUNT):
+            await self._add_node()
+
+    async def churn(self, stop: asyncio.Event) -> None:
+        """Replace pods and nodes until `stop` is set."""
+        while not stop.is_set():
+            missing = _POD_COUNT - sum(not pod.gang for pod in self._store.pods.values())
+            await asyncio.gather(*(self._add_pod() for _ in range(missing)))
+            await self.finish_pods(2)
+            if self._rng.random() < 0.1:
+                await self._change_node()
+            await asyncio.sleep(_TICK)
+
+    async def finish_pods(self, count: int) -> None:
+        """Delete random bound pods; `churn` replaces them. Pending pods stay, so that a lost one is found."""
+        bound = self.bound_pods()
+        await asyncio.gather(*map(self.delete_pod, self._rng.sample(bound, min(count, len(bound)))))
+
+    async def remove_extreme_pods(self) -> None:
+        """Delete the extreme pods that an API server outage has left behind."""
+        await asyncio.gather(*(self.delete_pod(name) for name in self._store.pods if name.startswith(EXTREME)))
+
+    async def add_spare_node(self) -> None:
+        """Create a node that has room for every pod."""
+        await self.create(node("spare", cpu="999", memory="999Gi", pods="999"))
+
+    def bound_pods(self) -> list[str]:
+        """Return the names of the ordinary pods that have a node."""
+        return [pod.name for pod in self._store.pods.values() if pod.node and pod.requests and not pod.gang]
+
+    def new_pod(self, prefix: str, *requests: dict[str, str], **spec: Any) -> dict[str, Any]:
+        """Return a pod manifest with one container for each of `requests`."""
+        containers = [
+            {"name": f"app-{index}", "image": "app", "resources": {"requests": amounts, "limits": amounts}}
+            for index, amounts in enumerate(requests)
+        ]
+        name = f"{prefix}-{next(self._numbers)}"
+        return berth.pod(name, "default", containers=containers, terminationGracePeriodSeconds=0, **spec)
+
+    async def create(self, manifest: dict[str, Any]) -> None:
+        """Create an object if the API server is up."""
+        await attempt(self._api.create, manifest)
+
+    async def patch(self, path: str, patch: dict[str, Any]) -> None:
+        """Patch an object if it exists and the API server is up."""
+        await attempt(self._api.patch, path, patch)
+
+    async def delete_pod(self, name: str) -> None:
+        """Delete a pod if it exists and the API server is up."""
+        await attempt(self._api.delete, f"{PODS}/{name}", grace=0)
+
+    async def _add_pod(self) -> None:
+        cpu, memory = self._rng.choice(_SIZES)
+        extended = {extender.RESOURCE: "1"} if self._rng.random() < 0.15 else {}
+        priority = PRIORITY_CLASS if self._rng.random() < 0.05 else ""
+        await self.create(self.new_pod("pod", {"cpu": cpu, "memory": memory, **extended}, priorityClassName=priority))
+
+    async def _add_node(self) -> None:
+        await self.create(node(f"node-{next(self._numbers)}", cpu="3500m", memory="8Gi", pods="5"))
+
+    async def _change_node(self) -> None:
+        """Take the next step of a node replacement: cordon, then uncordon or delete, then add."""
+        nodes = [one for one in self._store.nodes.values() if one.name not in (EXTREME, OVERFLOW)]
+        target = next((one for one in nodes if one.cordoned), self._rng.choice(nodes))
+        path = f"{NODES}/{target.name}"
+        if len(nodes) < _NODE_COUNT:
+            await self._add_node()
+        elif target.cordoned and self._rng.random() < 0.7:
+            await attempt(self._api.delete, path)
+        else:
+            await self.patch(path, {"spec": {"unschedulable": not target.cordoned}})
+
+
+async def attempt(call: Callable[..., object], *args: Any, **kwargs: Any) -> bool:
+    """Make an API call and return whether it took effect, now or earlier.
+
+    Outages and races with the scheduler are expected; an invalid manifest is not.
+    """
+    try:
+        await asyncio.to_thread(call, *args, **kwargs)
+    except (OSError, http.client.HTTPException):
+        return False
+    except ApiError as exc:
+        if exc.code in (http.client.BAD_REQUEST, http.client.UNPROCESSABLE_ENTITY):
+            raise
+        return exc.code == (http.client.NOT_FOUND if call.__name__ == "delete" else http.client.CONFLICT)
+    return True

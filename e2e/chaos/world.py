@@ -1,0 +1,80 @@
+"""Start and connect the parts of a chaos run."""
+
+from __future__ import annotations
+
+import socket
+import weakref
+from contextlib import asynccontextmanager
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+import aiohttp
+
+from e2e.chaos.deployment import Deployment
+from e2e.chaos.extender import Extender
+from e2e.chaos.gangs import Gangs
+from e2e.chaos.proxy import Proxy
+from e2e.chaos.replicas import Replicas
+from e2e.chaos.store import Store
+from e2e.chaos.tasks import Tasks, eventually
+from e2e.chaos.workload import Workload
+
+if TYPE_CHECKING:
+    import random
+    from collections.abc import AsyncIterator
+
+    from e2e.chaos.history import History
+    from e2e.controlplane import ControlPlane
+
+_LONGEST_EVENT = 1 << 24
+_TLS_SHUTDOWN = 40.0
+
+
+@dataclass(frozen=True)
+class World:
+    """Everything that a fault can act on."""
+
+    cluster: ControlPlane
+    history: History
+    proxy: Proxy
+    replicas: Replicas
+    workload: Workload
+    gangs: Gangs
+    extender: Extender
+
+
+@asynccontextmanager
+async def running(cluster: ControlPlane, history: History, rng: random.Random, *, fence: bool) -> AsyncIterator[World]:
+    """Run two replicas behind the proxy and append what happens to the history."""
+    extender, store = Extender(), Store(history)
+    async with _session() as session, extender.serve() as extender_config, Tasks() as tasks:
+        proxy = Proxy(cluster, session, history, tasks)
+        replicas = Replicas(Deployment(cluster, extender_config, fence=fence), proxy, history)
+        workload = Workload(cluster.api, store, rng)
+        tasks.start(store.follow(cluster, session))
+        await workload.set_up()
+        gangs = Gangs(cluster.api, workload, store, history, rng)
+        await gangs.set_up()
+        for _ in range(2):
+            tasks.start(replicas.supervise())
+        yield World(cluster, history, proxy, replicas, workload, gangs, extender)
+
+
+@asynccontextmanager
+async def _session() -> AsyncIterator[aiohttp.ClientSession]:
+    """Yield an HTTP session, then wait for its sockets: aiohttp does not await a cancelled watch's TLS shutdown."""
+    sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
+
+    def new_socket(address: aiohttp.AddrInfoType) -> socket.socket:
+        sockets.add(created := socket.socket(*address[:3]))
+        return created
+
+    session = aiohttp.ClientSession(
+        connector=aiohttp.TCPConnector(limit=0, socket_factory=new_socket),
+        timeout=aiohttp.ClientTimeout(),
+        read_bufsize=_LONGEST_EVENT,
+        skip_auto_headers=["Accept-Encoding"],
+    )
+    async with session:
+        yield session
+    await eventually(lambda: all(one.fileno() < 0 for one in sockets), _TLS_SHUTDOWN)

@@ -1,0 +1,1 @@
+"""Fuzz targets, and the runner behind `make fuzz`."""

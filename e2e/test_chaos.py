@@ -1,0 +1,37 @@
+"""A short chaos run, and the same harness with the fence switched off."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import pytest
+
+from e2e.chaos import checker
+from e2e.chaos.__main__ import main
+from e2e.chaos.history import Audit, Lease, Pod, Write
+from e2e.chaos.runner import Plan, count_faults, run
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+pytestmark = [pytest.mark.timeout(900), pytest.mark.usefixtures("chaos_programs", "helm")]
+
+
+@pytest.fixture
+def chaos_programs() -> None:
+    """Have conftest.py build the control plane before the first test starts."""
+
+
+def test_random_faults_cause_no_violation(tmp_path: Path):
+    history = run(Plan(faults=30, seed=1), tmp_path)
+    assert checker.check(history) == [], f"logs and history: {tmp_path}"
+    assert count_faults(history).total() >= 30
+    assert len({record.holder for record in history if isinstance(record, Lease) and record.holder}) > 1
+    assert any(isinstance(record, Write) and record.protocol == "HTTP/2" for record in history)
+    assert any(isinstance(record, Pod) and record.gang and record.node for record in history)
+    assert [record for record in history if isinstance(record, Audit)][-1].gauges["pending"] == 0
+
+
+def test_the_run_fails_with_the_fence_switched_off(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
+    assert main(["--no-fence", "--faults=1", "--kinds=sigstop", f"--output={tmp_path}"]) == 1
+    assert f"{checker.DEPOSED_WRITE}: berth-" in capsys.readouterr().out

@@ -1,0 +1,193 @@
+"""Gangs and queues on the real API server, under the chart's roles. The cluster has two nodes with 2 CPUs each."""
+
+import itertools
+
+import pytest
+
+from e2e.berth import configuration, overcommitted, pod
+from e2e.chart import CHART
+from e2e.controlplane import ControlPlane, HollowKubelet
+from e2e.volcano import CRDS, DEFAULT_CONF, QUEUES, Workloads, eventually, install_crds, start, write_conf
+from scheduler.api.volcano import API_VERSION, GROUP_MIN_MEMBER
+
+RBAC = "rbac.authorization.k8s.io"
+DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+NUMBERS = itertools.count()
+
+
+@pytest.fixture(scope="module")
+def volcano_cluster(helm):
+    with ControlPlane() as cluster, HollowKubelet(cluster.api):
+        for item in helm.render("--set", "volcano.enabled=true"):
+            if item["kind"] == "ServiceAccount" or item["apiVersion"].startswith(RBAC):
+                cluster.api.apply(item)
+        create(cluster, "scheduling.k8s.io/v1", "PriorityClass", "high", value=1000)
+        role = {"apiGroup": RBAC, "kind": "ClusterRole", "name": "system:monitoring"}
+        account = {"kind": "ServiceAccount", "namespace": "default", "name": "default"}
+        create(cluster, f"{RBAC}/v1", "ClusterRoleBinding", "scraper", roleRef=role, subjects=[account])
+        install_crds(cluster, CHART / "crds" / "schedulerprofiles.yaml")
+        cluster.add_nodes(2, cpu="2")
+        yield cluster
+
+
+@pytest.fixture
+def work(volcano_cluster):
+    install_crds(volcano_cluster, CRDS)
+    work = Workloads(volcano_cluster, volcano_cluster.create_namespace(f"gangs-{next(NUMBERS)}"))
+    yield work
+    surplus = overcommitted(volcano_cluster)
+    work.api.delete(work.pods, grace=0)
+    work.api.delete(work.groups)
+    assert not surplus
+
+
+def create(cluster, version, kind, name, **fields):
+    return cluster.api.create({"apiVersion": version, "kind": kind, "metadata": {"name": name}, **fields})
+
+
+def assert_clean_exit(berth):
+    assert berth.stop() == 0
+    assert not [line for line in berth.log.splitlines() if "forbidden" in line or "Traceback" in line]
+
+
+@pytest.fixture(scope="class")
+def berth(volcano_cluster):
+    install_crds(volcano_cluster, CRDS)
+    with start(volcano_cluster, "shared") as berth:
+        yield berth
+        assert_clean_exit(berth)
+
+
+@pytest.mark.usefixtures("berth")
+class TestOneProcess:
+    def test_gang_binds_only_when_an_ordinary_pod_makes_room(self, work):
+        work.api.create(pod("plain", work.namespace, cpu="1"))
+        eventually("the ordinary pod is bound", lambda: work.bound("plain"))
+        work.gang("gang", 4)
+        message = "1/4 tasks in gang unschedulable: pod group is not ready, 4 Pending, 4 minAvailable"
+        work.wait_for_condition(f"{work.groups}/gang", message)
+        # Pods created in the same second are ordered by UID, so any of them can be the one without a place.
+        eventually("three would fit", lambda: str(work.api.list(work.pods)).count("once minAvailable is") == 3)
+        work.wait_for_event("gang", "Unschedulable: 4/4 tasks in gang unschedulable")
+        assert work.bound("gang") == 0
+
+        work.api.delete(f"{work.pods}/plain")
+        work.wait_for_phase("gang", "Running", running=4)
+        work.wait_for_event("gang", "Scheduled: pod group is ready")
+        work.wait_for_event("gang-0", "Scheduled: Successfully assigned")
+        work.api.create(pod("late", work.namespace, cpu="1"))
+        work.wait_for_condition(f"{work.pods}/late", "Insufficient cpu")
+
+        for number in range(4):
+            work.api.patch(f"{work.pods}/gang-{number}/status", {"status": {"phase": "Succeeded"}})
+        work.wait_for_phase("gang", "Completed", succeeded=4)
+        eventually("the finished gang's room is used", lambda: work.bound("late"))
+
+    def test_queue_admits_groups_before_their_pods_exist(self, volcano_cluster, work, berth):
+        token = volcano_cluster.service_account_token("default", "default")
+        create(volcano_cluster, API_VERSION, "Queue", "team", spec={"capability": {"cpu": 2}})
+        work.group("first", 2, queue="team", minResources={"cpu": 2})
+        work.wait_for_phase("first", "Inqueue")
+        work.group("second", 2, queue="team", minResources={"cpu": 2})
+        work.wait_for_event("second", "queue resource quota insufficient")
+        work.members("first", 2)
+        allocated = {"cpu": "2", "memory": "0", "pods": "2"}
+        work.wait_for_status(f"{QUEUES}/team", state="Open", running=1, pending=1, allocated=allocated)
+        assert 'volcano_queue_allocated_milli_cpu{queue_name="team"} 2000' in berth.get("/metrics", token=token)[1]
+
+        work.api.delete(work.pods, grace=0)
+        work.api.delete(f"{work.groups}/first")
+        work.wait_for_phase("second", "Inqueue")
+        work.api.delete(f"{QUEUES}/team")
+        eventually("the queue's series end", lambda: '"team"' not in berth.get("/metrics", token=token)[1])
+
+    def test_faulty_and_foreign_groups_affect_nothing_else(self, volcano_cluster, work):
+        work.members("foreign", 1, scheduler="other")
+        work.members("orphan", 1)
+        work.wait_for_condition(f"{work.pods}/orphan-0", "orphan does not exist")  # so the foreign pod is known too
+        foreign = work.group("foreign", 1)
+        work.gang("lost", 1, queue="later")
+        work.gang("topology", 1, networkTopology={"mode": "hard"})
+        work.gang("good", 2)
+        work.wait_for_event("lost", 'QueueNotFound: queue "later" does not exist')
+        work.wait_for_condition(f"{work.pods}/topology-0", "networkTopology")
+        work.wait_for_phase("good", "Running")
+        assert work.bound("") == 2
+        create(volcano_cluster, API_VERSION, "Queue", "later", spec={})
+        work.wait_for_phase("lost", "Running")
+        assert work.api.get(f"{work.groups}/foreign") == foreign
+
+    def test_operator_groups_pods_beside_the_profile_operator(self, volcano_cluster, work):
+        bare = work.api.create(pod("bare", work.namespace, scheduler="volcano"))
+        eventually("the bare pod is bound", lambda: work.bound("bare"))
+        work.wait_for_phase(f"podgroup-{bare['metadata']['uid']}", "Running")
+
+        member = pod("job-0", work.namespace, scheduler="volcano", restartPolicy="Never")
+        meta = {"name": "job", "namespace": work.namespace, "annotations": {GROUP_MIN_MEMBER: "2"}}
+        job = create(volcano_cluster, "batch/v1", "Job", "", metadata=meta, spec={"template": {"spec": member["spec"]}})
+        owner = {"apiVersion": "batch/v1", "kind": "Job", "name": "job", "uid": job["metadata"]["uid"]}
+        member["metadata"]["ownerReferences"] = [{**owner, "controller": True}]
+        work.api.create(member)
+        work.wait_for_event(f"podgroup-{owner['uid']}", "1 Pending, 2 minAvailable")
+        member["metadata"]["name"] = "job-1"
+        work.api.create(member)
+        work.wait_for_phase(f"podgroup-{owner['uid']}", "Running", running=2)
+        work.api.delete(work.pods, grace=0)
+        eventually("the empty groups are deleted", lambda: not work.api.list(work.groups))
+
+        create(volcano_cluster, "berth.dev/v1alpha1", "SchedulerProfile", "extra", spec={"schedulerName": "berth"})
+        work.wait_for_condition("/apis/berth.dev/v1alpha1/schedulerprofiles/extra", "True")
+
+    def test_reload_enables_preemption_and_survives_a_bad_file(self, volcano_cluster, work, berth):
+        write_conf(volcano_cluster, "actions: shuffle")
+        eventually("the file is rejected", lambda: "shuffle" in berth.log)
+        work.group("low", 1)
+        work.members("low", 4)
+        work.wait_for_phase("low", "Running", running=4)
+        work.gang("urgent", 2, priorityClassName="high")
+        work.wait_for_condition(f"{work.groups}/urgent", "2 Pending")
+        assert work.bound("low") == 4
+
+        write_conf(volcano_cluster, DEFAULT_CONF.replace("backfill", "preempt, backfill"))
+        work.wait_for_phase("urgent", "Running", running=2)
+        work.wait_for_event("low", "Evict: preempt")
+        assert work.bound("low") == 2
+
+
+def test_crds_installed_after_the_start(volcano_cluster, work):
+    for plural in ("podgroups", "queues"):
+        work.api.delete(f"{DEFINITIONS}/{plural}.scheduling.volcano.sh")
+    eventually("the CRDs are gone", lambda: len(work.api.list(DEFINITIONS)) == 1)
+    with start(volcano_cluster, "early") as berth:
+        work.api.create(pod("bare", work.namespace, scheduler="volcano"))
+        work.api.create(pod("plain", work.namespace))
+        eventually("the ordinary pod is bound", lambda: work.bound("plain"))
+        work.wait_for_condition(f"{work.pods}/bare", "install its CustomResourceDefinition")
+        install_crds(volcano_cluster, CRDS)
+        eventually("the bare pod is bound", lambda: work.bound("bare"))
+        eventually("the queues", lambda: {q["metadata"]["name"] for q in work.api.list(QUEUES)} == {"root", "default"})
+        work.wait_for_status(f"{QUEUES}/default", state="Open", running=1)
+        assert_clean_exit(berth)
+
+
+def test_standby_writes_nothing_and_completes_a_half_bound_gang_first(volcano_cluster, work):
+    work.api.apply({"apiVersion": API_VERSION, "kind": "Queue", "metadata": {"name": "default"}, "spec": {}})
+    work.api.patch(f"{QUEUES}/default/status", {"status": {"state": "Open"}}, kind="merge")
+    work.gang("rival", 2, priorityClassName="high")
+    work.api.create(pod("plain", work.namespace, cpu="1"))
+    work.api.create(pod("bare", work.namespace, scheduler="volcano"))
+    work.group("half", 4)  # the previous leader stopped even before it wrote Inqueue
+    work.members("half", 2, nodeName="node-0")
+    work.members("half", 2, first=2)
+    groups = work.api.list(work.groups)
+    meta, held = {"name": "berth", "namespace": "kube-system"}, {"holderIdentity": "old", "leaseDurationSeconds": 3600}
+    lease = create(volcano_cluster, "coordination.k8s.io/v1", "Lease", "", metadata=meta, spec=held)
+    election = {"resourceName": "berth", "leaseDuration": "120s", "renewDeadline": "60s", "retryPeriod": "1s"}
+    with start(volcano_cluster, "standby", configuration(leaderElection=election)) as berth:
+        eventually("the standby has the groups", lambda: "Watching podgroups" in berth.log)
+        assert (work.api.list(work.groups), work.bound("")) == (groups, 2)
+        work.api.patch(work.api.path(lease), {"spec": {"holderIdentity": ""}})
+        work.wait_for_phase("half", "Running", running=4)
+        eventually("the bare pod has a group", lambda: len(work.api.list(work.groups)) == 3)
+        assert work.bound("") == 4
+        assert_clean_exit(berth)

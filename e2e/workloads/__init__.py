@@ -1,0 +1,1 @@
+"""Compares simulated admission and controllers with kube-apiserver and kube-controller-manager."""

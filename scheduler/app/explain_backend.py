@@ -1,0 +1,182 @@
+"""Provides a running scheduler's data to the decisions API."""
+
+from __future__ import annotations
+
+import time
+from typing import TYPE_CHECKING, Final
+
+from scheduler.api.selectors import EVERYTHING, Selector
+from scheduler.assembly.skew import ClusterVersion
+from scheduler.explain.cluster_view import node_pods, nodes_view, overview
+from scheduler.explain.comparison import contrast
+from scheduler.explain.differences import Differences
+from scheduler.explain.evaluate import Evaluator
+from scheduler.explain.finding import find
+from scheduler.explain.pending import pending_view
+from scheduler.explain.pod_view import UNKNOWN, find_pod, pod_view
+from scheduler.explain.views import SummaryPage
+from scheduler.server.explain import ExplainError
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from scheduler.cycle.scheduler import Scheduler
+    from scheduler.explain.recording.interface import Records
+    from scheduler.explain.views import (
+        Decision,
+        Evaluation,
+        Found,
+        GroupExplanation,
+        NodeComparison,
+        NodePods,
+        NodesView,
+        Overview,
+        Pending,
+        PodView,
+        QueueList,
+        Summary,
+    )
+    from scheduler.server.explain import Choice
+    from scheduler.volcano.explain.service import GroupService
+
+
+_KEPT: Final = 1.0
+"""Seconds for which the view of all nodes is cached."""
+
+
+class LiveDecisions:
+    """The provider of the decisions API (`server.explain.Provider`). `records` is None if recording is off."""
+
+    def __init__(
+        self,
+        scheduler: Scheduler,
+        records: Records | None,
+        *,
+        leads: Callable[[], bool],
+        synced: Callable[[], bool],
+        clock: Callable[[], float] = time.time,
+        version: Callable[[], ClusterVersion] = ClusterVersion,
+    ) -> None:
+        self._version = version
+        self._scheduler = scheduler
+        self._records = records
+        self._leads = leads
+        self._synced = synced
+        self._clock = clock
+        self._started = clock()
+        self._nodes: tuple[float, NodesView] | None = None
+        self._groups: GroupService | None = None
+        if scheduler.groups is not None:
+            from scheduler.volcano.explain import service
+
+            self._groups = service.GroupService(scheduler, clock)
+
+    @property
+    def has_groups(self) -> bool:
+        """Whether a Volcano profile is configured."""
+        return self._groups is not None
+
+    @property
+    def leads(self) -> bool:
+        """Whether this process is the leader."""
+        return self._leads()
+
+    @property
+    def synced(self) -> bool:
+        """Whether the informers have synced."""
+        return self._synced()
+
+    def overview(self) -> Overview:
+        """Return an overview of the scheduler."""
+        view = overview(self._scheduler, self._records, leader=self._leads(), started=self._started, now=self._clock())
+        return self._version().added_to(self._groups.pods.overview(view) if self._groups else view)
+
+    def decisions(self, choice: Choice) -> SummaryPage:
+        """List attempts, newest first."""
+        if self._records is None:
+            return SummaryPage(items=())
+        part = choice.pod or (f"{choice.namespace}/" if choice.namespace else "")
+        found: list[Summary] = []
+        before = choice.before
+        while True:
+            page = self._records.recent(
+                choice.limit - len(found), before=before, pod=part, node=choice.node, result=choice.result
+            )
+            found += [summary for summary in page.items if _is_of(summary, choice)]
+            before = page.before
+            if before is None or len(found) >= choice.limit:
+                return SummaryPage(items=tuple(found), before=before)
+
+    def decision(self, number: int) -> Decision | None:
+        """Return the full record of one attempt."""
+        return None if self._records is None else self._records.get(number)
+
+    def pod(self, namespace: str, name: str) -> PodView | None:
+        """Return a pod's state and history, or None if the pod is unknown."""
+        view = pod_view(self._scheduler, self._records, namespace, name)
+        if self._groups:
+            view = self._groups.pods.pod(view)
+        return None if view.state == UNKNOWN and not view.decisions and view.latest is None else view
+
+    def comparison(self, number: int, other: str) -> NodeComparison | None:
+        """Compare an attempt's chosen node with another, explaining the scores from the current cluster state."""
+        decision = self.decision(number)
+        if decision is None:
+            return None
+        namespace, _, name = decision.summary.pod.partition("/")
+        pod = find_pod(self._scheduler, namespace, name)
+        tell = None
+        if pod is not None and pod.uid == decision.summary.uid:
+            evaluator = Evaluator(self._scheduler, self._clock)
+            tell = Differences(self._scheduler.state, evaluator.profile_for(pod), pod)
+        return contrast(decision, other, tell=tell)
+
+    async def evaluate(self, namespace: str, name: str) -> Evaluation | None:
+        """Evaluate a pod against the current cluster state."""
+        pod = find_pod(self._scheduler, namespace, name)
+        if self._groups:
+            pod = pod or self._groups.pods.find(namespace, name)
+            if pod is not None and pod.scheduler_name == self._groups.runner.name:
+                return await self._groups.evaluate(pod)
+        return None if pod is None else await Evaluator(self._scheduler, self._clock).explain_async(pod)
+
+    def pending(self, selector: Selector = EVERYTHING) -> Pending:
+        """Return the waiting pods that match `selector`, by cause."""
+        view = pending_view(self._scheduler, self._clock(), selector=selector)
+        return self._groups.pods.pending(view, selector) if self._groups else view
+
+    async def queues(self) -> QueueList:
+        """Return Volcano's queues."""
+        return await self._ready_groups().queues()
+
+    async def pod_group(self, namespace: str, name: str) -> GroupExplanation | None:
+        """Evaluate a Volcano PodGroup against the current cluster state."""
+        return await self._ready_groups().group(f"{namespace}/{name}")
+
+    def _ready_groups(self) -> GroupService:
+        assert self._groups is not None
+        if reason := self._groups.runner.blocked:
+            raise ExplainError(503, "notReady", f"the Volcano profile cannot run: {reason}")
+        return self._groups
+
+    def nodes(self) -> NodesView:
+        """Return all nodes. The view is cached for a second, because it takes 20 ms for 5,000 nodes."""
+        now = self._clock()
+        if self._nodes is None or not 0 <= now - self._nodes[0] < _KEPT:
+            self._nodes = now, nodes_view(self._scheduler.state, now)
+        return self._nodes[1]
+
+    def node(self, name: str) -> NodePods | None:
+        """Return a node and its pods."""
+        return node_pods(self._scheduler.state, name)
+
+    def find(self, text: str, limit: int) -> Found:
+        """Search pods and nodes by a substring of their names."""
+        return find(self._scheduler, text, limit, self._groups.pods.waiting() if self._groups else ())
+
+
+def _is_of(summary: Summary, choice: Choice) -> bool:
+    """Return whether the attempt matches the pod and namespace exactly; the record store matches substrings."""
+    if choice.pod and summary.pod != choice.pod:
+        return False
+    return not choice.namespace or summary.pod.startswith(f"{choice.namespace}/")

@@ -1,1 +1,0 @@
-"""What scheduling reads of a cluster as one file, to be looked at elsewhere."""

@@ -1,0 +1,1 @@
+"""Builds a scheduler from its configuration."""

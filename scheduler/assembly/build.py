@@ -1,0 +1,153 @@
+"""Builds a scheduler from a configuration: its state, profiles, queue and informer handlers."""
+
+from __future__ import annotations
+
+import random
+import socket
+import time
+from typing import TYPE_CHECKING
+
+from scheduler.assembly.declarations import STANDARD
+from scheduler.assembly.profiles import build_profiles
+from scheduler.assembly.watches import Watches
+from scheduler.cache.state import ClusterState
+from scheduler.client import kinds
+from scheduler.client.events import EventRecorder
+from scheduler.client.informer import KeepPolicy
+from scheduler.client.objectwriter import ObjectWriter
+from scheduler.config.errors import ConfigError, invalid
+from scheduler.cycle.handlers import EventHandlers
+from scheduler.cycle.scheduler import Scheduler
+from scheduler.framework.handle import Handle
+from scheduler.framework.waiting import WaitingPods
+from scheduler.metrics.scheduler_metrics import SchedulerMetrics
+from scheduler.queue.queue import SchedulingQueue
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Mapping
+
+    from scheduler.client.interface import Source, Writer
+    from scheduler.config.features import FeatureGates
+    from scheduler.config.types import KubeSchedulerConfiguration
+    from scheduler.config.volcano.types import VolcanoConf
+    from scheduler.cycle.journal import Journal
+    from scheduler.cycle.scheduler import DecisionHook
+    from scheduler.framework.handle import Factory
+
+#: The standard kinds as client resources, and those among them that an API server need not serve.
+LOOKED_UP = tuple(map(kinds.resource_for_kind, STANDARD))
+OPTIONAL = frozenset(kind.key for kind in STANDARD if kind.optional)
+
+
+def assemble(
+    config: KubeSchedulerConfiguration,
+    *,
+    registry: Mapping[str, Factory],
+    gates: FeatureGates,
+    writer: Writer,
+    source: str = "",
+    metrics: SchedulerMetrics | None = None,
+    random_source: random.Random | None = None,
+    longest_unschedulable: float = 300.0,
+    details: bool = False,
+    decided: DecisionHook | None = None,
+    checked: Callable[..., None] | None = None,
+    journal: Journal | None = None,
+    histories: bool = True,
+    clock: Callable[[], float] = time.time,
+    hostname: str | None = None,
+    volcano: VolcanoConf | None = None,
+    volcano_name: str = "volcano",
+    volcano_clock: Callable[[], float] = time.monotonic,
+) -> Scheduler:
+    """Build a scheduler that writes to `writer` and has no informers yet. Raises ConfigError naming `source`.
+
+    `journal` records its attempts. With `histories`, the queue records each pod's transitions. `volcano` adds a
+    Volcano profile for the pods whose scheduler name is `volcano_name`; `volcano_clock` times its retries.
+    """
+    state = ClusterState()
+
+    def activate(keys: list[str]) -> None:
+        names = (key.partition("/") for key in keys)
+        queue.activate((namespace, name) for namespace, _, name in names)
+
+    host = hostname or socket.gethostname()
+    names = [profile.scheduler_name for profile in config.profiles]
+    if volcano is not None:
+        if volcano_name in names:
+            field = f"profiles[{names.index(volcano_name)}].schedulerName"
+            raise ConfigError(source, [invalid(field, volcano_name, "must differ from the Volcano scheduler name")])
+        names.append(volcano_name)
+    recorders = {name: EventRecorder(writer, name, hostname=host) for name in names}
+    metrics = metrics or SchedulerMetrics(gates=gates.enabled)
+    waiting = WaitingPods()
+    random_source = random_source or random.Random()
+    handle = Handle(
+        state,
+        writer,
+        gates.enabled,
+        activate,
+        evictor=writer,
+        volume_writer=writer,
+        turn_down=lambda uid, plugin: scheduler.preempt_in_memory(uid, plugin),
+        spawn=lambda work: scheduler.spawn(work),
+        recorders=recorders,
+        metrics=metrics,
+        waiting=waiting,
+        random=random_source,
+        writer=ObjectWriter(lambda request: writer.send(request)),
+    )
+    profiles = build_profiles(config, registry, handle, source=source)
+    queue = SchedulingQueue(
+        profiles,
+        state.nominations,
+        metrics,
+        initial_backoff=config.pod_initial_backoff_seconds,
+        maximum_backoff=config.pod_max_backoff_seconds,
+        longest_unschedulable=longest_unschedulable,
+        pop_early=gates.enabled("SchedulerPopFromBackoffQ"),
+        clock=clock,
+        histories=histories,
+    )
+    scheduler = Scheduler(
+        state,
+        profiles,
+        queue,
+        writer,
+        recorders,
+        metrics,
+        percentage_of_nodes_to_score=config.percentage_of_nodes_to_score or 0,
+        waiting=waiting,
+        random_source=random_source,
+        details=details,
+        decided=decided,
+        checked=checked,
+        journal=journal,
+        batching=gates.enabled("OpportunisticBatching"),
+        nominating=gates.enabled("NominatedNodeNameForExpectation"),
+    )
+    scheduler.handle = handle
+    if volcano is not None:
+        from scheduler.volcano.runner import VolcanoRunner  # imported only when enabled
+
+        scheduler.groups = VolcanoRunner(scheduler, volcano, volcano_name, volcano_clock)
+    return scheduler
+
+
+def connect(scheduler: Scheduler, source: Source, handlers: EventHandlers | None = None) -> EventHandlers:
+    """Connect a scheduler to informers, creating event handlers unless `handlers` is given.
+
+    No event is delivered until the source is started.
+    """
+    handlers = handlers or EventHandlers(scheduler, scheduler.profiles)
+    deferring = scheduler.lock.deferring
+    source.informer(kinds.NODES, keep=KeepPolicy.INDEX).add_handler(deferring(handlers.node))
+    source.informer(kinds.NAMESPACES, keep=KeepPolicy.INDEX).add_handler(deferring(handlers.namespace))
+    Watches(scheduler, source, handlers).start()
+    # Pods come last, so that a source that delivers lists in order delivers the nodes before the first pod.
+    selection = kinds.UNFINISHED_PODS if scheduler.groups is None else None  # Finished members count in a gang.
+    pods = source.informer(kinds.PODS, selection=selection, keep=KeepPolicy.INDEX)
+    pods.add_handler(deferring(handlers.pod))
+    for extender in scheduler.extenders:
+        extender.read_from(source)
+    return handlers

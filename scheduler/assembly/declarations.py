@@ -1,0 +1,69 @@
+"""Validates and collects the kinds that plugins declare."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from itertools import chain
+from typing import TYPE_CHECKING, Any, Final
+
+from scheduler.api.kinds import Kind, Permission, built_in
+from scheduler.framework.interface import FilterPlugin, ScorePlugin
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from scheduler.framework.interface import Plugin
+    from scheduler.framework.runtime.profile import Profile
+
+STANDARD: Final = (
+    *built_in("Service", "ReplicationController", "ReplicaSet", "StatefulSet", "PodDisruptionBudget"),
+    *built_in("StorageClass", "CSIDriver", "CSINode", "CSIStorageCapacity", "VolumeAttachment"),
+    *built_in("PersistentVolume", "PersistentVolumeClaim"),
+    *built_in("DeviceClass", optional=True),
+)
+"""The kinds that an out-of-tree plugin may read if it declares none. Snapshots always include them."""
+
+
+def prepare(plugin: Plugin) -> None:
+    """Validate a plugin's declarations, and make changes of its kinds invalidate its results. Raises ValueError."""
+    for field, type_ in (("watches", Kind), ("writes", Permission)):
+        value = getattr(plugin, field)
+        if not isinstance(value, tuple | list) or not all(isinstance(item, type_) for item in value):
+            raise ValueError(f"`{field}` must be a tuple of {type_.__name__}")
+    for kind in plugin.watches:
+        if kind.key in ("Pod", "Node", "Namespace"):
+            raise ValueError(f"{kind} are always in `handle.state`; remove them from `watches`")
+    # In-tree plugins track built-in kinds themselves, by object.
+    keys = [kind.key for kind in plugin.watches if kind.custom or plugin.out_of_tree]
+    if keys and isinstance(plugin, FilterPlugin | ScorePlugin) and "epoch" not in vars(plugin):
+        epoch = plugin.epoch
+        vars(plugin).update(
+            epoch=lambda cycle: (epoch(cycle), *map(cycle.state.objects.version, keys)),
+            epoch_is_constant=lambda _cycle: False,
+        )
+
+
+def watches_of(plugin: Plugin) -> Sequence[Kind[Any]]:
+    """Return the kinds to watch for a plugin."""
+    return STANDARD if plugin.out_of_tree and not plugin.watches else plugin.watches
+
+
+def watched_kinds(profiles: Iterable[Profile]) -> list[Kind[Any]]:
+    """Return the declarations of all enabled plugins. A kind may occur several times."""
+    return [kind for profile in profiles for plugin in profile.plugins.values() for kind in watches_of(plugin)]
+
+
+def rbac_rules(
+    profiles: Iterable[Profile], watches: Iterable[Kind[Any]] = (), writes: Iterable[Permission] = ()
+) -> list[dict[str, list[str]]]:
+    """Return the ClusterRole rules for the declarations of all enabled plugins, and for `watches` and `writes`."""
+    verbs: dict[tuple[str, str], set[str]] = defaultdict(set)
+    plugins = [plugin for profile in profiles for plugin in profile.plugins.values()]
+    for kind in chain(watches, *map(watches_of, plugins)):
+        verbs[kind.resource.group, kind.resource.plural].update(("get", "list", "watch"))
+    for permission in chain(writes, *(plugin.writes for plugin in plugins)):
+        verbs[permission.group, permission.resource].update(permission.verbs)
+    return [
+        {"apiGroups": [group], "resources": [resource], "verbs": sorted(verbs[group, resource])}
+        for group, resource in sorted(verbs)
+    ]

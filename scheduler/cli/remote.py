@@ -1,0 +1,86 @@
+"""Flags and connection setup for commands that query a running scheduler."""
+
+from __future__ import annotations
+
+from contextlib import asynccontextmanager
+from typing import TYPE_CHECKING
+
+from scheduler.cli.parsers import port
+
+if TYPE_CHECKING:
+    import argparse
+    from collections.abc import AsyncIterator
+    from contextlib import AbstractAsyncContextManager
+
+    from scheduler.client.auth import Connection
+    from scheduler.remote.api_client import DecisionsClient
+    from scheduler.remote.leader import Requests
+
+PERMISSIONS = """\
+RBAC permissions: those of your kubeconfig. The command finds Berth's pod by its Lease and connects by port forwarding,
+with your token or client certificate. The chart creates the roles: see docs/explain.md.
+"""
+
+
+def add_flags(parser: argparse.ArgumentParser) -> None:
+    """Add the flags that say which cluster, and where in it Berth is."""
+    cluster = parser.add_argument_group("cluster")
+    cluster.add_argument("--kubeconfig", default="", metavar="FILE", help="default: $KUBECONFIG or ~/.kube/config")
+    cluster.add_argument("--context", default="", metavar="NAME", help="kubeconfig context")
+    where = parser.add_argument_group("connecting to the scheduler")
+    where.add_argument(
+        "--scheduler-namespace", default="kube-system", metavar="NAME", help="scheduler namespace (default kube-system)"
+    )
+    where.add_argument("--lease-name", default="berth", metavar="NAME", help="leader election Lease (default berth)")
+    where.add_argument(
+        "--scheduler-port", type=port, default=0, metavar="PORT", help="default: the pod's port called https, or 10259"
+    )
+    where.add_argument("--server", default="", metavar="URL", help="connect directly to https://HOST:PORT")
+    where.add_argument("--certificate-authority", default="", metavar="FILE", help="CA that verifies --server")
+    where.add_argument(
+        "--insecure-skip-tls-verify",
+        action="store_true",
+        help="skip certificate verification; only for a local --server",
+    )
+
+
+async def connection_of(namespace: argparse.Namespace) -> Connection:
+    """The API server and the credentials of the kubeconfig.
+
+    Raises AuthError, also for flags that would say how to trust a server where none is named.
+    """
+    from scheduler.client.auth import AuthError, connect
+
+    trusting = {
+        "--certificate-authority": namespace.certificate_authority,
+        "--insecure-skip-tls-verify": namespace.insecure_skip_tls_verify,
+    }
+    idle = [flag for flag, given in trusting.items() if given]
+    if idle and not namespace.server:
+        raise AuthError(f"{idle[0]} applies to the certificate of --server: add --server or omit this flag")
+    return await connect(namespace.kubeconfig or None, context=namespace.context or None)
+
+
+def way_of(namespace: argparse.Namespace, connection: Connection) -> AbstractAsyncContextManager[Requests]:
+    """The way to whom the flags name. Entering it raises ReachError."""
+    from scheduler.remote.direct import at_address
+    from scheduler.remote.leader import Place, through_api_server
+
+    if namespace.server:
+        return at_address(
+            connection,
+            namespace.server,
+            authority=namespace.certificate_authority,
+            unverified=namespace.insecure_skip_tls_verify,
+        )
+    place = Place(namespace=namespace.scheduler_namespace, lease=namespace.lease_name, port=namespace.scheduler_port)
+    return through_api_server(connection, place)
+
+
+@asynccontextmanager
+async def asking(namespace: argparse.Namespace, connection: Connection) -> AsyncIterator[DecisionsClient]:
+    """Whom the flags name. Raises ReachError."""
+    from scheduler.remote.api_client import DecisionsClient
+
+    async with way_of(namespace, connection) as requests:
+        yield DecisionsClient(requests)

@@ -1,0 +1,87 @@
+"""Formats the output of `berth simulate --fill`."""
+
+from __future__ import annotations
+
+import sys
+from typing import TYPE_CHECKING, Final
+
+from scheduler.api.quantity_display import exact_quantity
+from scheduler.cli.simulate.findings import print_structured
+from scheduler.explain.text.grid import Grid, Part, Styled, show
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from scheduler.simulate.capacity import Filling, Reason, Room
+    from scheduler.simulate.findings import Finding
+
+_SHOWN: Final = 10
+"""Nodes shown in a table; wide and JSON have all of them."""
+
+
+def print_filling(output: str, filling: Filling, changes: Sequence[str], findings: Sequence[Finding] = ()) -> None:
+    """Print in one of the forms that `-o` names."""
+    if output in ("json", "yaml"):
+        print_structured(output, filling, changes, findings)
+    else:
+        _table(filling, changes, wide=output == "wide")
+
+
+def _table(filling: Filling, changes: Sequence[str], *, wide: bool = False) -> None:
+    from scheduler.cli.simulate.decisions import print_changes
+
+    print_changes(changes, sys.stdout)
+    parts: list[Part] = [Styled(_headline(filling), "bold")]
+    if filling.room and filling.fitted_at_first:
+        parts += [Styled(""), _room(filling.room)]
+    if filling.reasons:
+        rows = [(str(r.nodes), r.plugin, ", ".join(r.reasons), _which(r)) for r in filling.reasons]
+        parts += [Styled(""), Grid(("NODES", "REJECTED BY", "REASON", "WHICH"), rows, frozenset((0,)))]
+    if filling.where:
+        shown = list(filling.where.items())[: None if wide else _SHOWN]
+        parts += [Styled(""), Grid(("NODE", "COPIES"), [(node, str(n)) for node, n in shown], frozenset((1,)))]
+        if len(shown) < len(filling.where):
+            parts.append(Styled(f"and {len(filling.where) - len(shown)} more nodes (-o wide shows all)", "dim"))
+    show(sys.stdout, parts)
+
+
+def _headline(filling: Filling) -> str:
+    copies, nodes = filling.copies, len(filling.where)
+    count = f"{copies:,} cop{'y' if copies == 1 else 'ies'} of {filling.pod} fit{'s' if copies == 1 else ''}"
+    if filling.rejected:
+        return f"{count}. Admission rejects the next: {filling.message}"
+    if not copies:
+        return f"No copy of {filling.pod} fits on any of {filling.nodes:,} nodes."
+    text = f"{count}, on {nodes:,} of {filling.nodes:,} nodes"
+    if not filling.ended:
+        return f"At least {text}; stopped at the limit."
+    if not filling.binds:
+        return f"{text}. Resources are not the limit."
+    short = next(each.short_on for each in filling.room if each.resource == filling.binds)
+    share = f"{short:,} of the {filling.fitted_at_first:,} nodes"
+    return f"{text}. {filling.binds} runs out first: {share} have too little left."
+
+
+def _which(reason: Reason) -> str:
+    more = reason.nodes - len(reason.which)
+    return ", ".join(reason.which) + (f", and {more} more" if more else "")
+
+
+def _room(room: Sequence[Room]) -> Grid:
+    rows = [
+        (
+            each.resource,
+            _amount(each.resource, each.a_copy),
+            _amount(each.resource, each.free_before),
+            _amount(each.resource, each.free_after),
+            f"{each.enough_for:,}",
+            f"{each.short_on:,}",
+        )
+        for each in sorted(room, key=lambda each: (-each.short_on, each.enough_for))
+    ]
+    heads = ("RESOURCE", "A COPY", "FREE BEFORE", "FREE AFTER", "ENOUGH FOR", "NODES SHORT")
+    return Grid(heads, rows, frozenset(range(1, len(heads))))
+
+
+def _amount(resource: str, amount: int) -> str:
+    return exact_quantity(resource, amount, grouped=True)

@@ -1,0 +1,222 @@
+"""`berth simulate`: schedules the pending pods of manifests or a live cluster in memory."""
+
+from __future__ import annotations
+
+import asyncio
+import gc
+import sys
+from contextlib import contextmanager
+from typing import TYPE_CHECKING, Final
+
+from scheduler.cli.errors import FAILED, complain
+from scheduler.cli.simulate.flags import add_flags as add_parser
+
+if TYPE_CHECKING:
+    import argparse
+    from collections.abc import Callable, Iterable, Iterator
+
+    from scheduler.cli.simulate.checks import Checks
+    from scheduler.cli.simulate.inputs import Given
+    from scheduler.cli.simulate.variants import Setting
+    from scheduler.simulate.findings import Finding
+    from scheduler.simulate.html_report import Report
+    from scheduler.simulate.progress import Progress
+    from scheduler.simulate.world import World
+
+__all__ = ["add_parser", "main"]
+
+_LAZY_COLLECTION: Final = (100_000, 50, 100)
+
+
+def main(namespace: argparse.Namespace) -> int:
+    """Run the command; its exit status."""
+    from scheduler.cli.simulate.inputs import UsageError
+    from scheduler.config.errors import ConfigError
+    from scheduler.config.features import FeatureGateError
+    from scheduler.simulate.admission import AdmissionError
+    from scheduler.simulate.inputs.manifests import ManifestError
+    from scheduler.simulate.world import ChangeError
+
+    try:
+        with _few_collections():
+            return _main(namespace)
+    except (UsageError, ManifestError, AdmissionError, ChangeError, ConfigError, FeatureGateError, OSError) as exc:
+        return complain(exc)
+    except MemoryError:
+        return complain(ManifestError("out of memory: the input is too large for this machine"))
+
+
+@contextmanager
+def _few_collections() -> Iterator[None]:
+    """Nearly all that is made here stays to the end, and the collector would look at it over and over."""
+    before = gc.get_threshold()
+    gc.set_threshold(*_LAZY_COLLECTION)
+    try:
+        yield
+    finally:
+        gc.set_threshold(*before)
+
+
+def _main(namespace: argparse.Namespace) -> int:
+    from scheduler.assembly.configuration import all_plugins, supported_gates
+    from scheduler.cli.errors import warn
+    from scheduler.cli.progress import progress_line
+    from scheduler.cli.simulate.checks import Checks
+    from scheduler.cli.simulate.findings import print_findings, print_notes
+    from scheduler.cli.simulate.inputs import (
+        changed_world,
+        check_filling,
+        check_usage,
+        check_volcano,
+        compares,
+        read_declared,
+        read_input,
+    )
+    from scheduler.cli.simulate.snapshot import save_snapshot
+    from scheduler.cli.simulate.variants import Setting
+    from scheduler.simulate.inputs.declared import extra_kinds
+
+    check_volcano(namespace)
+    check_usage(namespace)
+    check_filling(namespace)
+    gates, warnings = supported_gates(namespace.feature_gates)
+    for warning in warnings:
+        warn(warning)
+    registry = all_plugins()
+    if namespace.jsonl:
+        from scheduler.cli.simulate.jsonl import run_cases
+
+        return run_cases(registry, gates, namespace.fail_on, self_check=namespace.self_check)
+    with progress_line() as progress:
+        manifests = read_input(namespace, progress)
+        setting = Setting(namespace, manifests, registry, gates)
+        configs = setting.configs()
+        kinds = extra_kinds([(one.config, one.source) for one in configs], registry, gates)
+        if not namespace.from_cluster:
+            manifests.require_objects()
+        if namespace.volcano_confs:
+            from scheduler.cli.simulate import volcano
+
+            configs = volcano.with_confs(configs, namespace.volcano_confs)
+            volcano.read_objects(namespace, manifests, kinds)
+            if namespace.snapshot:
+                print_findings(manifests, manifests.findings)
+                return volcano.save_trimmed(namespace, manifests, kinds, progress)
+        else:
+            read_declared(namespace, manifests, kinds)
+            if namespace.snapshot:
+                _note_ignored_groups(setting, manifests.objects)
+                print_findings(manifests, manifests.findings)
+                return save_snapshot(namespace, manifests, progress)
+        world, changes = changed_world(namespace, manifests)
+        _note_ignored_groups(setting, world.pods.values())
+        answer = _compared if compares(namespace) else _filled if namespace.fill else _placed
+        checks = Checks(setting, configs[0])
+        show, status = answer(setting, checks, configs, world, changes, progress)
+    show()
+    sys.stdout.flush()
+    manifests.notes += [f"berth: --self-check failed: {failure}" for failure in setting.self_check_failures]
+    print_findings(manifests, checks.findings)
+    print_notes(manifests)
+    return FAILED if setting.self_check_failures else status
+
+
+def _placed(
+    setting: Setting, checks: Checks, configs: list[Given], world: World, changes: list[str], progress: Progress
+) -> tuple[Callable[[], None], int]:
+    """Where the pods go."""
+    from msgspec.structs import replace
+
+    from scheduler.cli.simulate.output import OUTPUTS, Outcome
+    from scheduler.cli.suggested_commands import for_selected_cluster
+    from scheduler.simulate.expectation import differences, read_expectation
+
+    namespace = setting.namespace
+    expected = read_expectation(namespace.expect) if namespace.expect else None
+    report = _report(namespace.output)
+    simulation = setting.of_world(
+        world,
+        configs[0],
+        details=namespace.output != "table",
+        observe=report.add if report is not None else None,
+    )
+    run = simulation.run(lambda done, total: progress("scheduling", done, total))
+    decisions = [
+        replace(decision, why_not=for_selected_cluster(decision.why_not, namespace)) for decision in asyncio.run(run)
+    ]
+    checks.add(world, simulation, decisions)
+    notes = [*changes, *map(str, checks.findings)]
+    version = setting.manifests.cluster_version
+    html = report.document(simulation, decisions, notes, version=version).html if report is not None else b""
+    outcome = Outcome(decisions, changes, html, simulation.volcano, checks.findings)
+    unexpected = differences(expected, decisions) if expected is not None else []
+    setting.manifests.notes += unexpected
+    status = FAILED if unexpected else checks.status()
+    return lambda: OUTPUTS[namespace.output](outcome), status
+
+
+def _compared(
+    setting: Setting, checks: Checks, configs: list[Given], world: World, changes: list[str], progress: Progress
+) -> tuple[Callable[[], None], int]:
+    """Which pods come out differently on two sides."""
+    from scheduler.cli.simulate.comparisons import print_comparison
+    from scheduler.simulate.compare import compare
+
+    namespace = setting.namespace
+    names, make = setting.sides(world, configs)
+    comparison = asyncio.run(
+        compare(
+            names,
+            make,
+            lambda side, done, total: progress(f"scheduling ({side})", done, total),
+            lambda side, simulation, decisions: checks.add(make[side].world, simulation, decisions),
+        )
+    )
+    status = checks.status(moved=bool(comparison.moved))
+    return lambda: print_comparison(namespace.output, comparison, changes, checks.findings), status
+
+
+def _report(output: str) -> Report | None:
+    """Who collects what a report needs, if one is asked for."""
+    if output != "html":
+        return None
+    from scheduler.simulate.html_report import Report
+
+    return Report()
+
+
+def _filled(
+    setting: Setting, checks: Checks, configs: list[Given], world: World, changes: list[str], progress: Progress
+) -> tuple[Callable[[], None], int]:
+    """How many more pods fit, once the pending ones are placed."""
+    from scheduler.cli.simulate.capacity import print_filling
+    from scheduler.cli.simulate.inputs import read_template
+    from scheduler.simulate.capacity import Filling, fill
+    from scheduler.simulate.inputs.manifests import ManifestError
+
+    namespace = setting.namespace
+    pod, workload = read_template(namespace.fill, setting.manifests)
+    simulation = setting.of_world(world, configs[0])
+    findings: list[Finding] = []
+
+    async def run() -> Filling:
+        checks.add(world, simulation, await simulation.run(lambda done, total: progress("scheduling", done, total)))
+        return await fill(simulation, pod, progress, limit=namespace.fill_limit, workload=workload, findings=findings)
+
+    try:
+        filling = asyncio.run(run())
+    except ValueError as exc:
+        raise ManifestError(f"{namespace.fill}: {exc}") from exc
+    checks.extend(findings)
+    enough = namespace.at_least is None or filling.copies >= namespace.at_least
+    status = checks.status() if enough else FAILED
+    return lambda: print_filling(namespace.output, filling, changes, checks.findings), status
+
+
+def _note_ignored_groups(setting: Setting, objects: Iterable[object]) -> None:
+    from scheduler.simulate.findings import Finding, FindingKind
+    from scheduler.simulate.inputs.ignored_groups import ignored_groups
+
+    name = setting.namespace.volcano_scheduler_name if setting.namespace.volcano_confs else None
+    if warning := ignored_groups(setting.manifests, objects, name):
+        setting.manifests.findings.append(Finding(FindingKind.NOT_SIMULATED, "", warning))

@@ -1,0 +1,268 @@
+"""Builds a simulation's objects, what-if changes and configuration from the flags."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from typing import TYPE_CHECKING, Any, Final
+
+import msgspec
+
+from scheduler.cli.simulate.flags import VOLCANO_NAME
+
+if TYPE_CHECKING:
+    import argparse
+    from collections.abc import Callable, Mapping, Sequence
+
+    from scheduler.api.kinds import Kind
+    from scheduler.api.objects import Pod
+    from scheduler.config.features import FeatureGates
+    from scheduler.config.types import KubeSchedulerConfiguration
+    from scheduler.config.volcano.types import VolcanoConf
+    from scheduler.framework.handle import Factory
+    from scheduler.simulate.inputs.manifests import Manifests
+    from scheduler.simulate.progress import Progress
+    from scheduler.simulate.workloads import Workload
+    from scheduler.simulate.world import Change, World
+
+_BARE: Final = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration"}
+
+
+class UsageError(ValueError):
+    """Flags that make no sense together."""
+
+
+class Given(msgspec.Struct, frozen=True):
+    """A configuration and where it is from. `takes_all`: there was none, and every pending pod is scheduled."""
+
+    config: KubeSchedulerConfiguration
+    source: str
+    takes_all: bool
+    volcano: VolcanoConf | None = None
+
+
+def check_usage(namespace: argparse.Namespace) -> None:
+    """Raises UsageError."""
+    if namespace.jsonl:
+        _check_jsonl(namespace)
+    if not (namespace.jsonl or namespace.filename or namespace.from_cluster):
+        raise UsageError("nothing to read: give -f FILE, --from-cluster or --jsonl (see berth simulate --help)")
+    _check_snapshot(namespace)
+    if len(namespace.configs) > 2 or (len(namespace.configs) == 2 and namespace.compare):
+        raise UsageError("a comparison has two sides: pass two --config, or --compare and at most one")
+    if namespace.compare and not (namespace.changes or namespace.settings):
+        raise UsageError("--compare needs a change to compare with: --drain, --scale, --set or another (see --help)")
+    if "moved" in namespace.fail_on and not compares(namespace):
+        raise UsageError("--fail-on moved requires two --config, or --compare")
+    if (namespace.kubeconfig or namespace.context) and not namespace.from_cluster:
+        raise UsageError("--kubeconfig and --context require --from-cluster")
+
+
+def _check_snapshot(namespace: argparse.Namespace) -> None:
+    if namespace.snapshot and (namespace.changes or namespace.settings or namespace.fail_on):
+        raise UsageError("--snapshot saves the input as it is: omit changes, --set and --fail-on")
+    if namespace.snapshot and (namespace.expect or namespace.self_check):
+        raise UsageError("--snapshot schedules nothing: omit --expect and --self-check")
+    if (namespace.anonymize or namespace.pseudonyms) and not (namespace.snapshot and namespace.anonymize):
+        raise UsageError("--anonymize requires --snapshot FILE, and --pseudonyms requires both")
+    if namespace.keep_annotations and (namespace.anonymize or not namespace.snapshot):
+        raise UsageError("--keep-annotation requires --snapshot FILE, and cannot be used with --anonymize")
+
+
+def _check_jsonl(namespace: argparse.Namespace) -> None:
+    if namespace.filename or namespace.from_cluster or namespace.configs or namespace.changes:
+        raise UsageError("--jsonl reads whole cases on standard input: omit all other inputs and changes")
+    if namespace.expect or namespace.snapshot or namespace.settings or namespace.namespace:
+        raise UsageError("--jsonl reads whole cases on standard input: omit --expect, --snapshot, --set and -n")
+    if not set(namespace.fail_on) <= {"pending", "preemption"}:
+        raise UsageError("--jsonl supports only --fail-on pending and --fail-on preemption")
+
+
+def check_filling(namespace: argparse.Namespace) -> None:
+    """Raises UsageError."""
+    if namespace.fill and (compares(namespace) or namespace.snapshot or namespace.jsonl):
+        raise UsageError("--fill runs a single simulation: omit --compare, a second --config and --snapshot")
+    if namespace.output == "html" and (namespace.fill or compares(namespace)):
+        raise UsageError("-o html shows where pods go: omit --fill, --compare and a second --config")
+    if namespace.expect and (namespace.fill or compares(namespace)):
+        raise UsageError("--expect checks pod placements: omit --fill, --compare and a second --config")
+    if (namespace.fill_limit or namespace.at_least) and not namespace.fill:
+        raise UsageError("--fill-limit and --at-least require --fill POD.yaml")
+    if namespace.fill_limit and namespace.at_least and namespace.fill_limit < namespace.at_least:
+        raise UsageError("--fill-limit is less than --at-least, so the check could never pass")
+
+
+def check_volcano(namespace: argparse.Namespace) -> None:
+    """Raise UsageError for flags that cannot work with the Volcano flags."""
+    count = len(namespace.volcano_confs)
+    if not count:
+        if namespace.volcano_scheduler_name != VOLCANO_NAME:
+            raise UsageError("--volcano-scheduler-name requires --volcano-conf FILE")
+        return
+    if count > 2 or (count == 2 and namespace.compare):
+        raise UsageError("a comparison has two sides: pass two --volcano-conf, or --compare and one")
+    for given, flag, reason in (
+        (namespace.jsonl, "--jsonl", "each case has its own `conf` key"),
+        (namespace.fill, "--fill", "it counts single pods and would ignore gangs and queues"),
+        (namespace.output == "html", "-o html", "the report shows only ordinary profiles; use -o json"),
+        (namespace.anonymize, "--anonymize", "PodGroups, Queues and Jobs cannot be anonymized"),
+        (namespace.self_check, "--self-check", "it checks only ordinary profiles"),
+    ):
+        if given:
+            raise UsageError(f"{flag} cannot be used with --volcano-conf: {reason}")
+
+
+def read_pod(path: str) -> Pod:
+    """The one pod in a file, or one as its one workload makes them. Raises ManifestError."""
+    from scheduler.simulate.inputs.manifests import Manifests
+
+    return read_template(path, Manifests())[0]
+
+
+def read_template(path: str, manifests: Manifests) -> tuple[Pod, Workload | None]:
+    """Return the pod of a `--fill` file and its workload, and add its findings to `manifests`. Raises ManifestError."""
+    from scheduler.api.objects import Pod
+    from scheduler.api.resources import resource_of
+    from scheduler.simulate.findings import Finding, FindingKind
+    from scheduler.simulate.inputs.manifests import ManifestError, Manifests, read_manifests
+    from scheduler.simulate.workloads import API_VERSIONS
+
+    found = Manifests()
+    found.namespace = manifests.namespace
+    read_manifests([path], over=found).declare([])
+    manifests.findings += found.findings
+    if others := {resource_of(type(item)).kind for item in found.objects} - {"Pod", *API_VERSIONS}:
+        message = f"--fill ignores the {', '.join(sorted(others))} in this file; pass other objects with -f"
+        manifests.findings.append(Finding(FindingKind.NOT_SIMULATED, path, message))
+    pods = [item for item in found.objects if isinstance(item, Pod)]
+    pods += [workload.pod(workload.name, f"fill/{workload.name}") for workload in found.workloads.values()]
+    if len(pods) != 1:
+        raise ManifestError(f"{path}: {len(pods) or 'no'} pods and workloads; --fill takes one")
+    return pods[0], next(iter(found.workloads.values()), None)
+
+
+def compares(namespace: argparse.Namespace) -> bool:
+    """Whether two sides are compared."""
+    return namespace.compare or 2 in (len(namespace.configs), len(namespace.volcano_confs))
+
+
+def read_input(namespace: argparse.Namespace, progress: Progress) -> Manifests:
+    """The objects of the cluster, and the files over them. Raises ManifestError."""
+    from scheduler.simulate.inputs.manifests import Manifests, read_manifests
+    from scheduler.simulate.inputs.rejections import missing_runtime_classes
+
+    found = Manifests()
+    if namespace.from_cluster:
+        from scheduler.simulate.inputs.live import read_cluster
+
+        found.begin("the cluster")
+        gangs = bool(namespace.volcano_confs)
+        live = asyncio.run(
+            read_cluster(namespace.kubeconfig, namespace.context, progress, finished_members=gangs, creation=True)
+        )
+        for item in live.objects:
+            found.add("the cluster", item)
+        for workload in live.workloads:
+            found.add_workload(workload)
+        found.findings += [found.noted("the cluster", note) for note in live.notes]
+        found.namespace = live.namespace
+        if live.namespace not in ("", "default") and (namespace.filename or namespace.fill) and not namespace.namespace:
+            found.notes.append(f"Manifests default to the context's namespace, {live.namespace}; -n selects another.")
+        if live.version.warning:
+            found.notes.append(f"berth: warning: {live.version.warning}")
+        found.cluster_version = live.version
+        found.left_out.update(live.left_out)
+    found.namespace = namespace.namespace or found.namespace
+    read_manifests(namespace.filename, over=found, progress=progress, recursive=namespace.recursive)
+    if namespace.from_cluster:
+        found.findings += missing_runtime_classes(found)
+    if "poddisruptionbudgets" in found.left_out and any(flag == "--drain" for flag, _ in namespace.changes):
+        found.findings.append(found.noted("--drain", "Disruption budgets were not read, and may block the drain."))
+    found.check_anonymized(has_other_input=bool(namespace.fill))
+    return found
+
+
+def read_declared(namespace: argparse.Namespace, manifests: Manifests, kinds: Sequence[Kind[Any]]) -> None:
+    """Add the objects of plugin-declared kinds from the cluster and the files. Raises ManifestError."""
+    live: list[Any] = []
+    if namespace.from_cluster and kinds:
+        from scheduler.simulate.inputs.live import read_kinds
+
+        live, notes = asyncio.run(read_kinds(namespace.kubeconfig, namespace.context, kinds))
+        manifests.findings += [manifests.noted("the cluster", note) for note in notes]
+    manifests.declare(kinds, live)
+
+
+def base_world(manifests: Manifests) -> tuple[World, list[str]]:
+    """The objects with the pods that are missing, and what is to be said of these."""
+    from scheduler.simulate.admission import AdmissionError
+    from scheduler.simulate.inputs.manifests import ManifestError
+    from scheduler.simulate.whatif.scale import make_missing_pods
+    from scheduler.simulate.world import World
+
+    world = World(manifests.objects, manifests.workloads.values(), now=time.time())
+    try:
+        return world, make_missing_pods(world)
+    except AdmissionError as exc:
+        place = manifests.place_of(exc.pod)
+        raise ManifestError(f"{place}: {exc}" if place else str(exc)) from exc
+
+
+def changed_world(namespace: argparse.Namespace, manifests: Manifests) -> tuple[World, list[str]]:
+    """The objects with the changes that were asked for, and what was done. Raises ChangeError."""
+    world, notes = base_world(manifests)
+    manifests.notes += notes
+    descriptions = [
+        f"{count} object{'' if count == 1 else 's'} replaced by {source}"
+        for source, count in manifests.replaced.items()
+    ]
+    for flag, value in namespace.changes:
+        if flag == "--scale" and namespace.namespace and value.count("/") == 1:
+            value = value.replace("/", f"/{namespace.namespace}/")
+        descriptions.append(_change(flag, value).apply(world))
+    return world, [*descriptions, *(f"set {text}" for text in namespace.settings)]
+
+
+def _change(flag: str, value: str) -> Change:
+    from scheduler.simulate.whatif import nodes, parse
+
+    made: Mapping[str, Callable[[str], Change]] = {
+        "--add-nodes": parse.parse_add_nodes,
+        "--without-node": nodes.WithoutNode,
+        "--drain": nodes.Drain,
+        "--cordon": nodes.Cordon,
+        "--uncordon": nodes.Uncordon,
+        "--remove-taint": parse.parse_remove_taint,
+        "--scale": parse.parse_scale,
+        "--reschedule": nodes.Reschedule,
+    }
+    return made[flag](value)
+
+
+def read_config(
+    path: str,
+    manifests: Manifests,
+    settings: Sequence[str],
+    registry: Mapping[str, Factory],
+    gates: FeatureGates,
+) -> Given:
+    """The configuration of a file, or of the input, or else the default, with fields set. Raises ConfigError."""
+    from scheduler.config.document import parse_document
+    from scheduler.config.load import load_config
+    from scheduler.simulate.inputs.files import read_text
+    from scheduler.simulate.inputs.manifests import ManifestError
+    from scheduler.simulate.inputs.settings import parse_setting, with_settings
+
+    given: tuple[str, Any] | None = manifests.config
+    if path:
+        if given is not None:
+            raise ManifestError(f"{given[0]}: a KubeSchedulerConfiguration, while --config names another one")
+        given = (path, read_text(path))
+    source, value = given if given is not None else ("", _BARE)
+    if settings:
+        value = parse_document(value, source=source) if isinstance(value, str) else value
+        if isinstance(value, dict):
+            value = with_settings(value, [parse_setting(text) for text in settings])
+        source = source or "--set"
+    config = load_config(value, source=source, known_plugins=registry, feature_gates=gates)
+    return Given(config, source, given is None)

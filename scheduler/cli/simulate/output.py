@@ -1,0 +1,76 @@
+"""Prints simulation results in the selected output format."""
+
+from __future__ import annotations
+
+import sys
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Mapping, Sequence
+
+    from scheduler.simulate.decisions import PodDecision
+    from scheduler.simulate.findings import Finding
+    from scheduler.simulate.group_report import GroupReport
+
+
+class Outcome(msgspec.Struct, frozen=True):
+    """What a simulation came to: decisions, what was changed beforehand, and the report, where one was asked for."""
+
+    decisions: Sequence[PodDecision]
+    changes: Sequence[str] = ()
+    html: bytes = b""
+    volcano: GroupReport | None = None
+    findings: Sequence[Finding] = ()
+
+
+def _table(outcome: Outcome, *, wide: bool = False) -> None:
+    from scheduler.cli.simulate import decisions as printing
+
+    printing.print_changes(outcome.changes, sys.stdout)
+    if outcome.decisions:
+        printing.print_table(outcome.decisions, sys.stdout, wide=wide)
+    else:
+        print("No pods to schedule.", file=sys.stderr)
+    if outcome.volcano is not None:
+        from scheduler.cli.simulate.groups import report_parts
+        from scheduler.explain.text.grid import show
+
+        show(sys.stdout, report_parts(outcome.volcano))
+
+
+def _wide(outcome: Outcome) -> None:
+    _table(outcome, wide=True)
+
+
+def _json(outcome: Outcome) -> None:
+    from scheduler.cli.simulate import decisions as printing
+
+    sys.stdout.flush()
+    printing.print_json(outcome.decisions, sys.stdout.buffer, outcome.changes, outcome.volcano, outcome.findings)
+    sys.stdout.buffer.flush()
+
+
+def _yaml(outcome: Outcome) -> None:
+    from scheduler.cli.simulate import decisions as printing
+
+    sys.stdout.write(printing.as_yaml(outcome.decisions, outcome.changes, outcome.volcano, outcome.findings))
+
+
+def _html(outcome: Outcome) -> None:
+    sys.stdout.flush()
+    sys.stdout.buffer.write(outcome.html)
+    sys.stdout.buffer.flush()
+    size = len(outcome.html) / 1e6
+    print(f"A report of {len(outcome.decisions)} pods, {size:.1f} MB: open it in a browser.", file=sys.stderr)
+
+
+OUTPUTS: Final[Mapping[str, Callable[[Outcome], None]]] = {
+    "table": _table,
+    "wide": _wide,
+    "json": _json,
+    "yaml": _yaml,
+    "html": _html,
+}
+"""What `-o` can ask for, and who prints it."""

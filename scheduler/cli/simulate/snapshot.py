@@ -1,0 +1,89 @@
+"""`berth simulate --snapshot`: saves the fields that scheduling reads to a file."""
+
+from __future__ import annotations
+
+import os
+from contextlib import suppress
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import msgspec
+
+from scheduler.cli.errors import OK, note
+
+if TYPE_CHECKING:
+    import argparse
+    from collections.abc import Callable, Sequence
+    from typing import BinaryIO
+
+    from scheduler.api.meta import Model
+    from scheduler.simulate.inputs.manifests import Manifests
+    from scheduler.simulate.progress import Progress
+    from scheduler.simulate.snapshot.archive import About
+    from scheduler.simulate.snapshot.pseudonyms import Pseudonyms
+
+
+def save_snapshot(
+    namespace: argparse.Namespace, manifests: Manifests, progress: Progress, objects: Sequence[Model] | None = None
+) -> int:
+    """Write the snapshot, whole or not at all, and say what is in it. Raises OSError.
+
+    `objects` replaces the objects of `manifests`.
+    """
+    from scheduler.simulate.snapshot.annotation_filter import has_plugin_packages
+    from scheduler.simulate.snapshot.archive import write_snapshot
+
+    # Findings on unread kinds are restored from `left_out`.
+    findings = [
+        each
+        for each in manifests.findings
+        if not each.message.endswith(tuple(f": {text}." for text in manifests.left_out.values()))
+    ]
+    patterns = getattr(namespace, "keep_annotations", None) or (["*"] if has_plugin_packages() else [])
+    written: list[tuple[About, Pseudonyms | None]] = []
+
+    def write(out: BinaryIO) -> None:
+        taken = datetime.now(tz=UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+        written.append(
+            write_snapshot(
+                out,
+                manifests.objects if objects is None else objects,
+                taken=taken,
+                left_out=manifests.left_out,
+                anonymize=namespace.anonymize,
+                progress=progress,
+                workloads=manifests.workloads.values(),
+                findings=findings,
+                keep_annotations=patterns,
+            )
+        )
+
+    target = Path(namespace.snapshot)
+    _write_whole(target, write)
+    about, names = written[0]
+    if names is not None and namespace.pseudonyms:
+        listed = msgspec.json.format(msgspec.json.encode(names.by_kind()), indent=2) + b"\n"
+        _write_whole(Path(namespace.pseudonyms), lambda out: out.write(listed))
+    for remark in manifests.notes:
+        note(remark)
+    if about.plugin_annotations:
+        note(f"Saved annotations for plugins (select with --keep-annotation): {', '.join(about.plugin_annotations)}")
+    counts = ", ".join(f"{count:,} {plural}" for plural, count in about.counts.items())
+    size = target.stat().st_size
+    shown = f"{size / 2**20:.1f} MiB" if size >= 2**20 else f"{size / 2**10:.0f} KiB"
+    hidden = f", {names.counts().total():,} names replaced" if names is not None else ""
+    note(f"{target}: {counts or 'nothing'} ({shown}{hidden})")
+    return OK
+
+
+def _write_whole(target: Path, write: Callable[[BinaryIO], object]) -> None:
+    """Write a file that only its owner may read, which is not there before all of it is."""
+    part = target.with_name(f".{target.name}.{os.getpid()}")
+    try:
+        with os.fdopen(os.open(part, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as out:
+            write(out)
+        part.replace(target)
+    finally:
+        with suppress(FileNotFoundError):
+            part.unlink()

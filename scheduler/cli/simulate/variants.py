@@ -1,0 +1,127 @@
+"""Builds the variants to simulate: one, or two for a comparison."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+
+from scheduler.cli.simulate.inputs import Given, base_world, read_config
+
+if TYPE_CHECKING:
+    import argparse
+    from collections.abc import Callable, Mapping
+
+    from scheduler.config.features import FeatureGates
+    from scheduler.cycle.scheduler import DecisionHook
+    from scheduler.framework.handle import Factory
+    from scheduler.simulate.inputs.manifests import Manifests
+    from scheduler.simulate.simulation import Simulation
+    from scheduler.simulate.world import World
+
+AS_IT_IS = "as it is"
+CHANGED = "changed"
+
+
+class Setting(msgspec.Struct, frozen=True):
+    """What the simulations of one command have in common."""
+
+    namespace: Any
+    manifests: Manifests
+    registry: Mapping[str, Factory]
+    gates: FeatureGates
+    self_check_failures: list[str] = []
+
+    def of_world(self, world: World, given: Given, **options: Any) -> Simulation:
+        """Return a simulation of a world. `options` are those of `simulation`."""
+        return self.simulation(world.objects(), given, world=world, **options)
+
+    def simulation(
+        self,
+        objects: list[Any],
+        given: Given,
+        *,
+        details: bool = False,
+        scores: bool = False,
+        observe: DecisionHook | None = None,
+        world: World | None = None,
+    ) -> Simulation:
+        """A simulation. Raises ManifestError for pods that an API server would not store, ConfigError."""
+        from scheduler.simulate.admission import AdmissionError
+        from scheduler.simulate.inputs.manifests import ManifestError
+        from scheduler.simulate.simulation import Simulation
+
+        build: Callable[..., Simulation] = Simulation
+        if given.volcano is not None:
+            from scheduler.simulate.volcano.simulation import VolcanoSimulation
+
+            name, workloads = self.namespace.volcano_scheduler_name, self.manifests.workloads.values()
+            build = partial(VolcanoSimulation, conf=given.volcano, name=name, workloads=workloads)
+        try:
+            return build(
+                objects,
+                given.config,
+                registry=self.registry,
+                gates=self.gates,
+                source=given.source,
+                takes_all=given.takes_all,
+                details=details,
+                scores=scores,
+                observe=observe,
+                world=world,
+                seed=self.namespace.seed,
+                checked=checker(wanted=self.namespace.self_check, failures=self.self_check_failures),
+            )
+        except AdmissionError as exc:
+            raise ManifestError(f"{self.manifests.place_of(exc.pod) or 'cluster'}: {exc}") from exc
+
+    def configs(self) -> list[Given]:
+        """The configurations: one, or two to compare. Raises ConfigError, ManifestError."""
+        namespace: argparse.Namespace = self.namespace
+        paths = namespace.configs or [""]
+        settings = [namespace.settings] * len(paths)
+        if namespace.compare:
+            paths, settings = paths * 2, [[], namespace.settings]
+        return [
+            read_config(path, self.manifests, each, self.registry, self.gates)
+            for path, each in zip(paths, settings, strict=True)
+        ]
+
+    def sides(self, changed: World, configs: list[Given]) -> tuple[tuple[str, str], tuple[_Side, _Side]]:
+        """What the two sides are called, and how their simulations are made."""
+        first, second = configs
+        if not self.namespace.compare:
+            confs = self.namespace.volcano_confs
+            names = (confs[0], confs[1]) if len(confs) == 2 else (first.source, second.source)
+            return names, (_Side(self, changed, first), _Side(self, changed, second))
+        before = base_world(self.manifests)[0]
+        return (AS_IT_IS, CHANGED), (_Side(self, before, first), _Side(self, changed, second))
+
+
+class _Side(msgspec.Struct, frozen=True):
+    setting: Setting
+    world: World
+    given: Given
+
+    def __call__(self, watch: DecisionHook | None) -> Simulation:
+        return self.setting.of_world(self.world, self.given, scores=watch is not None, observe=watch)
+
+
+def checker(*, wanted: bool, failures: list[str] | None = None) -> Callable[..., None] | None:
+    """Return the self-check hook, if wanted. It appends to `failures`, since the scheduler catches its errors."""
+    if not wanted:
+        return None
+    from scheduler.cycle.self_check import check
+
+    if failures is None:
+        return check
+
+    def recorded(*arguments: Any) -> None:
+        try:
+            check(*arguments)
+        except Exception as exc:
+            failures.append(str(exc))
+            raise
+
+    return recorded

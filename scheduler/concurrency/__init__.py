@@ -1,0 +1,1 @@
+"""Lets a synchronous scheduling attempt wait or yield without blocking the event loop."""

@@ -1,0 +1,10 @@
+"""Defaults of the flags that bound how long a fault can go unnoticed."""
+
+from __future__ import annotations
+
+from typing import Final
+
+STALL_TIMEOUT: Final = 120.0
+"""Seconds after which an unfinished attempt or a blocked event loop counts as stuck."""
+RECONCILE_PERIOD: Final = 300.0
+"""Seconds between two comparisons of the cache with the API server."""

@@ -1,0 +1,153 @@
+"""Validates a parsed scheduler.conf.
+
+What Volcano rejects, or implements and Berth does not, is an error. What Volcano ignores is dropped with a warning.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any, Final
+
+from scheduler.config.errors import ConfigError, FieldError, child, closest, invalid, plain, required, show_value
+from scheduler.config.volcano import catalog
+from scheduler.config.volcano.types import Arguments, PluginOption, Switch, VolcanoConf, as_bool
+
+if TYPE_CHECKING:
+    from collections.abc import Collection, Iterator, Mapping
+
+_ENTRY_KEYS: Final = ("name", "arguments")
+_ACTIONS_FORMAT: Final = 'expected a comma-separated string such as "enqueue, allocate, backfill"'
+
+
+def decode_conf(document: Any, source: str) -> VolcanoConf:
+    """Build the conf from its parsed YAML. Raises ConfigError with every error."""
+    if not isinstance(document, dict):
+        raise ConfigError(source, [plain("not a Volcano scheduler.conf: expected the keys actions and tiers")])
+    decoder = _Decoder()
+    fields = decoder.mapping(document, "", ("actions", "tiers", "configurations", "metrics"))
+    actions = decoder.actions(fields.get("actions"))
+    tiers = decoder.tiers(fields.get("tiers"))
+    configurations = decoder.configurations(fields.get("configurations"), actions)
+    if fields.get("metrics"):
+        decoder.ignore("metrics", "no supported plugin reads node usage")
+    if decoder.errors:
+        raise ConfigError(source, decoder.errors)
+    return VolcanoConf(actions, tiers, configurations, tuple(f"{source}: {text}" for text in decoder.warnings))
+
+
+class _Decoder:
+    """Decodes the sections of one file and collects its errors and warnings."""
+
+    def __init__(self) -> None:
+        self.errors: list[FieldError] = []
+        self.warnings: list[str] = []
+
+    def ignore(self, path: str, reason: str) -> None:
+        self.warnings.append(f"{path} is ignored: {reason}")
+
+    def mapping(self, value: Any, path: str, known: Collection[str]) -> dict[str, Any]:
+        """Return the entries of a mapping whose keys are `known`."""
+        if not isinstance(value, dict):
+            if value is not None:
+                self.errors.append(invalid(path, value, "expected a mapping"))
+            return {}
+        for key in value:
+            if key not in known:
+                self.ignore(child(path, key), _with_hint("Volcano does not read this key", key, known))
+        return {key: item for key, item in value.items() if key in known}
+
+    def actions(self, value: Any) -> tuple[str, ...]:
+        if not isinstance(value, str):
+            error = invalid("actions", value, _ACTIONS_FORMAT) if value else required("actions", _ACTIONS_FORMAT)
+            self.errors.append(error)
+            return ()
+        names = tuple(name.strip() for name in value.split(","))
+        for name in names:
+            if name in catalog.UNSUPPORTED_ACTIONS:
+                self._unsupported("actions", f'action "{name}"')
+            elif name not in catalog.ACTIONS:
+                self.errors.append(plain(_with_hint(f'unknown action "{name}"', name, catalog.ACTIONS), "actions"))
+        return names
+
+    def tiers(self, value: Any) -> tuple[tuple[PluginOption, ...], ...]:
+        tiers = [
+            list(self._plugins(tier.get("plugins"), f"{path}.plugins"))
+            for path, tier in self._entries(value, "tiers", ("plugins",))
+        ]
+        # Volcano keeps one instance per name, so every entry of a repeated plugin runs with the last arguments.
+        last = {option.name: option.arguments for tier in tiers for _, option in tier}
+        for tier in tiers:
+            for path, option in tier:
+                if option.arguments != last[option.name]:
+                    self.ignore(f"{path}.arguments", f'the arguments of the last "{option.name}" entry apply')
+        return tuple(tuple(replace(option, arguments=last[option.name]) for _, option in tier) for tier in tiers)
+
+    def configurations(self, value: Any, actions: Collection[str]) -> dict[str, Arguments]:
+        result: dict[str, Arguments] = {}
+        for path, entry in self._entries(value, "configurations", _ENTRY_KEYS):
+            name = self._name(entry, path)
+            if name in result:
+                self.ignore(path, f'the first "{name}" entry applies')
+            elif name not in actions:
+                self.ignore(path, _with_hint(f'"{name}" is not in actions', name, actions))
+            elif name in catalog.ACTIONS:
+                result[name] = self._arguments(name, entry.get("arguments"), f"{path}.arguments")
+        return result
+
+    def _entries(self, value: Any, path: str, known: Collection[str]) -> Iterator[tuple[str, dict[str, Any]]]:
+        """Yield the path and the known fields of each mapping in a list."""
+        if isinstance(value, list):
+            for index, item in enumerate(value):
+                yield f"{path}[{index}]", self.mapping(item, f"{path}[{index}]", known)
+        elif value is not None:
+            self.errors.append(invalid(path, value, "expected a list"))
+
+    def _name(self, entry: Mapping[str, Any], path: str) -> str:
+        name = entry.get("name") or ""
+        if not isinstance(name, str):
+            self.errors.append(invalid(f"{path}.name", name, "expected a string"))
+        return str(name)
+
+    def _plugins(self, value: Any, list_path: str) -> Iterator[tuple[str, PluginOption]]:
+        for path, entry in self._entries(value, list_path, (*_ENTRY_KEYS, *Switch)):
+            name = self._name(entry, path)
+            if name in catalog.PLUGINS:
+                arguments = self._arguments(name, entry.get("arguments"), f"{path}.arguments")
+                yield path, PluginOption(name, self._switches(name, entry, path), arguments)
+            elif name in catalog.UNSUPPORTED_PLUGINS:
+                self._unsupported(path, f'plugin "{name}"')
+            else:
+                self.ignore(path, _with_hint(f'Volcano has no built-in plugin "{name}"', name, catalog.PLUGINS))
+
+    def _switches(self, name: str, entry: Mapping[str, Any], path: str) -> dict[str, bool]:
+        switches = {key: value for key, value in entry.items() if key not in _ENTRY_KEYS and value is not None}
+        for key, value in switches.items():
+            if not isinstance(value, bool):
+                self.errors.append(invalid(child(path, key), value, "expected true or false, without quotes"))
+        self._check_supported(name, switches, path)
+        return switches
+
+    def _arguments(self, name: str, value: Any, path: str) -> Arguments:
+        types = catalog.argument_types(name, Arguments(value if isinstance(value, dict) else None))
+        accepted = {}
+        for key, item in self.mapping(value, path, types).items():
+            if types[key].accepts(item):
+                accepted[key] = item
+            else:
+                shown = item if isinstance(item, float) else show_value(item)
+                self.ignore(child(path, key), f"{shown} is not {types[key].description}, so the default applies")
+        self._check_supported(name, accepted, path)
+        return Arguments(accepted)
+
+    def _check_supported(self, name: str, options: Mapping[str, Any], path: str) -> None:
+        for key, value in options.items():
+            if as_bool(value) and (feature := catalog.UNSUPPORTED_OPTIONS.get((name, key))):
+                self._unsupported(child(path, key), feature)
+
+    def _unsupported(self, path: str, feature: str) -> None:
+        self.errors.append(plain(f"Berth does not implement Volcano's {feature}", path))
+
+
+def _with_hint(message: str, name: str, known: Collection[str]) -> str:
+    hint = closest(name, known)
+    return f"{message}, {hint}" if hint else message

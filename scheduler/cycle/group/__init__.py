@@ -1,0 +1,1 @@
+"""Schedules groups of pods, all or nothing."""

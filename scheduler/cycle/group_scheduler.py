@@ -1,0 +1,28 @@
+"""How a scheduler of groups shares the scheduling loop."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Protocol
+
+if TYPE_CHECKING:
+    from scheduler.api.objects import Pod
+    from scheduler.cache.pods import PodInfo
+
+
+class GroupScheduler(Protocol):
+    """Decides about whole groups, on the same cluster state as the ordinary profiles."""
+
+    name: str
+    """The scheduler name of its pods."""
+
+    def set_pod(self, pod: Pod, info: PodInfo) -> None:
+        """Add or update any pod, even a finished one. The cluster state is already up to date."""
+
+    def remove_pod(self, uid: str) -> None:
+        """Remove a pod, if it is known."""
+
+    async def take_turn(self) -> None:
+        """Do the work that is due, unless the scheduler is paused.
+
+        The loop calls this before each time slice and after `SchedulingQueue.wake`, and runs no attempt meanwhile.
+        """

@@ -1,0 +1,1 @@
+"""Formats decisions as kube-scheduler-simulator pod annotations."""

@@ -1,0 +1,1 @@
+"""Stores recent scheduling attempts in bounded memory."""

@@ -1,0 +1,1 @@
+"""Renders explanations for a terminal."""

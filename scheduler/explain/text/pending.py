@@ -1,0 +1,85 @@
+"""Renders pending pods, grouped by cause and shape."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+
+from scheduler.explain.text.ages import age, until
+from scheduler.explain.text.grid import Grid, Styled
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from scheduler.explain.text.grid import Part
+    from scheduler.explain.views import Pending, PendingGroup
+
+_WIDE: Final = ("SCHEDULER", "STATE", "NAMES")
+_NAMES: Final = {
+    "active": "active",
+    "backoff": "in backoff",
+    "unschedulable": "unschedulable",
+    "gated": "gated",
+    "waitingOnPermit": "waiting at Permit",
+    "inFlight": "being scheduled",
+    "binding": "being bound",
+}
+
+
+def of_namespace(pending: Pending, namespace: str) -> Pending:
+    """What of it concerns one namespace. The pods of a group are of one shape, and so of one namespace."""
+    groups = tuple(group for group in pending.groups if group.example.partition("/")[0] == namespace)
+    return with_groups(pending, groups)
+
+
+def with_groups(pending: Pending, groups: tuple[PendingGroup, ...]) -> Pending:
+    """Return the view with only these groups, and their totals."""
+    queues: dict[str, int] = {}
+    for group in groups:
+        for queue, count in group.queues.items():
+            queues[queue] = queues.get(queue, 0) + count
+    return replace(pending, groups=groups, total=sum(group.count for group in groups), queues=queues)
+
+
+def waiting(pending: Pending, *, wide: bool = False) -> list[Part]:
+    """Render a line for each group. `wide` adds its scheduler, queues and pod names."""
+    if not pending.groups:
+        return [Styled("No pods are waiting.", "green")]
+    pods = "pod is" if pending.total == 1 else "pods are"
+    parts: list[Part] = [Styled(f"{pending.total} {pods} waiting: {_queues(pending.queues)}", "bold")]
+    rows = [
+        (
+            str(group.count),
+            _whose(group),
+            age(group.oldest, pending.time),
+            str(group.attempts),
+            until(group.next_try, pending.time) or "-",
+            ", ".join(group.plugins) or "-",
+            *((group.profile, _queues(group.queues), _pod_names(group)) if wide else ()),
+        )
+        for group in pending.groups
+    ]
+    headings = ("PODS", "OWNER", "OLDEST", "ATTEMPTS", "NEXT RETRY", "BLOCKED BY", *(_WIDE if wide else ()))
+    parts.append(Grid(headings, rows, frozenset((0, 3))))
+    parts.append(Styled("\nWhy", "bold"))
+    parts += [Styled(f"{_whose(group)}: {group.cause}") for group in pending.groups]
+    example = pending.groups[0].example.partition("/")
+    parts.append(Styled(f"\nberth explain pod -n {example[0]} {example[2]}   says what would help", "dim"))
+    return parts
+
+
+def _queues(counts: Mapping[str, int]) -> str:
+    return ", ".join(f"{count} {_NAMES.get(queue, queue)}" for queue, count in counts.items() if count)
+
+
+def _pod_names(group: PendingGroup) -> str:
+    names = [key.partition("/")[2] for key in group.pods or (group.example,)]
+    return ",".join(names) + (f" and {group.count - len(names)} more" if group.count > len(names) else "")
+
+
+def _whose(group: PendingGroup) -> str:
+    """Whose pods these are: their owner's where they have one, else an example's name."""
+    namespace, _, name = group.example.partition("/")
+    more = f" and {group.count - 1} more" if group.count > 1 and not group.owner else ""
+    return f"{namespace}/{group.owner or name}{more}"

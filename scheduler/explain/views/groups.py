@@ -1,0 +1,104 @@
+"""Views of pod groups and their queues. Amounts are milli-CPU, bytes or counts, by resource name."""
+
+from collections.abc import Mapping
+
+from scheduler.framework.explain.base_view import View
+
+
+class QueueView(View, frozen=True, kw_only=True):
+    """A queue and its resources, including those of its descendants in a hierarchy.
+
+    `state` is Missing or Invalid for an unusable queue that groups name. `deserved` and `share` (allocated over
+    deserved) are None if no plugin computes them. `pending` sums the requests of pending pods, and the `minResources`
+    of groups without pods. `groups` counts groups by phase; `waiting` names at most 100 of those that are not running.
+    """
+
+    name: str
+    state: str
+    parent: str = ""
+    weight: int = 0
+    share: float | None = None
+    deserved: Mapping[str, int] | None = None
+    allocated: Mapping[str, int] = {}
+    pending: Mapping[str, int] = {}
+    capability: Mapping[str, int] = {}
+    groups: Mapping[str, int] = {}
+    waiting: tuple[str, ...] = ()
+
+
+class QueueList(View, frozen=True, kw_only=True):
+    """All queues, sorted by name."""
+
+    time: str
+    queues: tuple[QueueView, ...]
+
+
+class Excess(View, frozen=True, kw_only=True):
+    """A resource that would exceed a limit. `needed` includes what is already in use."""
+
+    resource: str
+    needed: int
+    allowed: int
+
+
+class Blocker(View, frozen=True, kw_only=True):
+    """A rule that holds a group back. `limit` names its kind, and `queue` the queue that has the limit, if any."""
+
+    sentence: str
+    plugin: str = ""
+    limit: str = ""
+    queue: str = ""
+    excess: tuple[Excess, ...] = ()
+
+
+class Members(View, frozen=True, kw_only=True):
+    """A group's pods that share a state and a reason. At most 100 are named.
+
+    `state` is Placed, Finished, Failed, Terminating, Gated, Fits, Pipelined (fits once other pods have left),
+    Unschedulable, NotTried or Unknown.
+    """
+
+    state: str
+    count: int
+    pods: tuple[str, ...]
+    reason: str = ""
+
+
+class GroupPlacement(View, frozen=True, kw_only=True):
+    """How a session chose a pod's node. `scores` has the best nodes' scores, by node and plugin."""
+
+    node: str
+    feasible: int = 0
+    scores: Mapping[str, Mapping[str, float]] = {}
+
+
+class GroupHelp(View, frozen=True, kw_only=True):
+    """A change with which a dry-run session admitted the group. `kind` and `change` are its machine-readable form."""
+
+    kind: str
+    sentence: str
+    change: Mapping[str, str] = {}
+    commands: tuple[str, ...] = ()
+
+
+class GroupExplanation(View, frozen=True, kw_only=True):
+    """A pod group's outcome in a dry-run session, and the changes that would admit it.
+
+    `result` is Scheduled, Admitted (the next session binds it, or enqueues it if it has no pods), Pipelined (waits for
+    other pods to leave) or Unschedulable. `tried` counts the dry runs with a change, and `not_tried` says what was
+    skipped. `source` is "simulated" if the command computed it without a running scheduler.
+    """
+
+    time: str
+    group: str
+    result: str
+    sentence: str
+    source: str = ""
+    phase: str = ""
+    min_member: int = 0
+    queue: QueueView | None = None
+    blockers: tuple[Blocker, ...] = ()
+    members: tuple[Members, ...] = ()
+    helps: tuple[GroupHelp, ...] = ()
+    tried: int = 0
+    not_tried: tuple[str, ...] = ()

@@ -1,1 +1,0 @@
-"""What might help, plugin by plugin: changes that are worth a try. None of them is listed before it was tried."""

@@ -1,0 +1,181 @@
+"""Suggests adding a node like an existing one."""
+
+from __future__ import annotations
+
+import uuid
+from functools import partial
+from typing import TYPE_CHECKING, Final
+
+import numpy as np
+from msgspec.structs import replace
+
+from scheduler.api.topology_labels import HOSTNAME_LABEL, ZONE_LABEL
+from scheduler.cache.terms import NO_LABELS
+from scheduler.framework.explain.explainers import attributed, checked, filter_explainers, isolated
+from scheduler.framework.explain.interface import ANOTHER_ZONE, FilterExplainer
+from scheduler.framework.explain.node_health import is_healthy, made_healthy
+from scheduler.framework.explain.removal import is_of_node
+from scheduler.framework.explain.suggestion import Option, Suggestion
+from scheduler.framework.explain.volumes.analysis import ZONES
+from scheduler.framework.explain.wording import listed, resource_word
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator, Mapping, Sequence
+
+    from scheduler.api.objects import CSINode, Node
+    from scheduler.cache.pods import PodInfo
+    from scheduler.framework.explain.survey import Survey
+
+_COST: Final = 60
+_ELSEWHERE: Final = 5
+_MOST: Final = 12
+_MIX: Final = np.int64(6_364_136_223_846_793_005)
+POOLS: Final = (
+    "cloud.google.com/gke-nodepool",
+    "eks.amazonaws.com/nodegroup",
+    "karpenter.sh/nodepool",
+    "kubernetes.azure.com/agentpool",
+    "agentpool",
+    "nodepool",
+    "node-pool",
+    "pool",
+)
+"""Labels that name the pool of a node, as clouds and autoscalers set them."""
+_TYPES: Final = ("node.kubernetes.io/instance-type", "beta.kubernetes.io/instance-type")
+
+
+def options(survey: Survey) -> Iterator[Option]:
+    """Suggest a new node of each existing type, and the variants of it that plugins propose."""
+    kinds: dict[tuple[str, str, str], list[Node]] = {}
+    for row in _models(survey):
+        node = survey.state.nodes.node(row)
+        key = pool_of(node), str(sorted(node.status.allocatable.items())), str(node.spec.taints)
+        kinds.setdefault(key, []).append(node)
+    for place, nodes in enumerate(kinds.values()):
+        yield tuple(_change(survey, node, "") for node in nodes)
+        yield from _variants(survey, nodes, most_common=not place)
+
+
+def _variants(survey: Survey, like: Sequence[Node], *, most_common: bool) -> list[Option]:
+    found: list[tuple[int, Suggestion]] = []
+    for name, explainer in filter_explainers(survey, FilterExplainer).items():
+        with isolated(survey.errors, name):
+            for variant in explainer.node_variants(survey, like, most_common):
+                change = _change(survey, like[0], variant.zone, variant.labels, variant.allocatable)
+                found.append((checked(variant.order, int), attributed(change, name)))
+    return [(change,) for _, change in sorted(found, key=lambda item: item[0])]
+
+
+def _models(survey: Survey) -> list[int]:
+    """Return a row for each combination of pool, zone, size and taints, the most common first."""
+    table = survey.state.nodes
+    rows = np.flatnonzero(survey.live & is_healthy(survey))
+    if not len(rows):
+        rows = np.flatnonzero(survey.live)
+    keys = (*POOLS, *_TYPES, ZONE_LABEL)
+    columns = [table.labels(key).ids[rows].astype(np.int64) for key in keys]
+    columns.append(table.taints.ids[rows].astype(np.int64))
+    sizes = table.allocatable[:, rows]
+    # Nodes of one type differ by what the kubelet keeps for itself: to a hundredth they are alike.
+    rough = np.where(sizes > 100, np.round(np.log(np.maximum(sizes, 1)) * 100).astype(np.int64), sizes)
+    mixed = np.zeros(len(rows), np.int64)
+    for column in (*columns, *rough):
+        mixed = mixed * _MIX + column  # wraps around: two kinds that come to the same number are most unlikely
+    _, first, counts = np.unique(mixed, return_index=True, return_counts=True)
+    order = sorted(zip(counts.tolist(), first.tolist(), strict=True), key=lambda item: (-item[0], item[1]))
+    return [int(rows[place]) for _, place in order[:_MOST]]
+
+
+def pool_of(node: Node) -> str:
+    """Return the pool that a node belongs to, else its type, else ""."""
+    labels = node.metadata.labels
+    return next((labels[key] for key in (*POOLS, *_TYPES) if labels.get(key)), "")
+
+
+def _change(
+    survey: Survey,
+    like: Node,
+    zone: str,
+    more: Mapping[str, str] = NO_LABELS,
+    larger: Mapping[str, str] = NO_LABELS,
+) -> Suggestion:
+    name = f"new-{uuid.uuid4().hex[:8]}"
+    old = like.metadata.name
+    labels = {key: name if value == old else value for key, value in like.metadata.labels.items()}
+    labels.update({**more, HOSTNAME_LABEL: name})
+    if zone:
+        labels.update((key, zone) for key in ZONES if key in labels or key == ZONE_LABEL)
+    node = made_healthy(replace(like, metadata=replace(like.metadata, name=name, uid=name, labels=labels)))
+    allocatable = {**node.status.allocatable, **larger}
+    node = replace(node, status=replace(node.status, images=(), allocatable=allocatable))
+    pool, place = pool_of(like), labels.get(ZONE_LABEL, "")
+    details = {"like": old, **more, **larger}
+    if pool:
+        details["pool"] = pool
+    if place:
+        details["zone"] = place
+    kind = f"{pool} (such as {old})" if pool and not more and not larger else old
+    where = f" but in {zone_text(zone)}" if zone else f" in {zone_text(place)}" if place and pool else ""
+    if more:
+        where += f" but labelled {','.join(f'{key}={value}' for key, value in sorted(more.items()))}"
+
+    if larger:
+        amounts = [f"{amount} {resource_word(resource)}" for resource, amount in larger.items()]
+        where += f" but with {listed(amounts)}"
+    return Suggestion(
+        kind="addNode",
+        details=details,
+        cost=_COST + (_ELSEWHERE if zone or more or larger else 0),
+        what=lambda _: f"one more node like {kind}{where}",
+        solves=frozenset(survey.codes),
+        new=(node,),
+        come=tuple(_pods_of_node(survey, old, name)),
+        objects=_csi_node(survey, old, name),
+        merge=None if zone or more or larger else partial(_merged, kind),
+    )
+
+
+def copy_of(change: Suggestion, index: int) -> Suggestion:
+    """Return an addNode suggestion for another node of the same kind."""
+    (node,) = change.new
+    old, name = node.metadata.name, f"{node.metadata.name}-{index}"
+    labels = {key: name if value == old else value for key, value in node.metadata.labels.items()}
+    return replace(
+        change,
+        new=(replace(node, metadata=replace(node.metadata, name=name, uid=name, labels=labels)),),
+        come=tuple(replace(pod.on(name), uid=f"{pod.uid}-{index}", name=f"{pod.name}-{index}") for pod in change.come),
+        objects=tuple((kind, replace(one, metadata=replace(one.metadata, name=name))) for kind, one in change.objects),
+    )
+
+
+def _merged(kind: str, changes: Sequence[Suggestion]) -> Suggestion:
+    """Merge suggestions that differ only in their zone."""
+    zones = sorted({change.details["zone"] for change in changes if "zone" in change.details})
+    if len(zones) < 2:
+        return changes[0]
+    details = {**changes[0].details, "zone": ",".join(zones)}
+    words = f"one more node like {kind} in {listed([zone_text(zone) for zone in zones], word='or')}"
+    merged: Suggestion = replace(changes[0], details=details, what=lambda _: words)
+    return merged
+
+
+def zone_text(zone: str) -> str:
+    """Format a zone, adding "zone" unless its name has that word."""
+    if zone == ANOTHER_ZONE:
+        return "another zone"
+    return zone if "zone" in zone else f"zone {zone}"
+
+
+def _pods_of_node(survey: Survey, old: str, new: str) -> Iterator[PodInfo]:
+    """Yield copies of a node's DaemonSet and static pods for a new node."""
+    for pod in survey.state.pods.on_node(old):
+        if is_of_node(pod) and not pod.terminating:
+            yield replace(pod.on(new), uid=f"{pod.uid}/{new}", name=f"{pod.name}-{new}")
+
+
+def _csi_node(survey: Survey, old: str, new: str) -> tuple[tuple[str, CSINode], ...]:
+    """Return a copy of a node's CSINode for a new node."""
+    known: CSINode | None = survey.state.objects.get("CSINode", "", old)
+    if known is None:
+        return ()
+    return (("CSINode", replace(known, metadata=replace(known.metadata, name=new, uid=new))),)

@@ -1,0 +1,122 @@
+"""Tries a change by applying it to the cluster state, running the filters and undoing it."""
+
+from __future__ import annotations
+
+from contextlib import ExitStack, contextmanager
+from typing import TYPE_CHECKING, Any
+
+from msgspec.structs import replace
+
+from scheduler.framework.explain.survey import Survey
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator, Sequence
+
+    from scheduler.api.objects import Pod
+    from scheduler.cache.pods import PodInfo
+    from scheduler.cache.state import ClusterState
+    from scheduler.framework.explain.suggestion import Option, Suggestion
+    from scheduler.framework.runtime.profile import Profile
+
+
+class Verifier:
+    """Tries changes for one pod, with filter caches separate from those of real decisions.
+
+    `tried` counts the changes tried. `errors` collects the explainer failures of all its surveys.
+    """
+
+    def __init__(self, state: ClusterState, profile: Profile, pod: PodInfo) -> None:
+        self.state = state
+        self.profile = profile.aside()
+        self.pod = pod
+        self.tried = 0
+        self.errors: dict[str, str] = {}
+
+    def survey(self) -> Survey:
+        """Run all filters on the current state."""
+        return self._survey(self.pod)
+
+    def _survey(self, pod: PodInfo) -> Survey:
+        survey = Survey(self.state, self.profile, pod)
+        survey.errors = self.errors
+        survey.refine()
+        return survey
+
+    def opened(self, change: Suggestion) -> list[str]:
+        """Apply a change, return the names of the feasible nodes, and undo it."""
+        self.tried += 1
+        with self._changed(change) as pod:
+            return [] if pod is None else Survey(self.state, self.profile, pod).names
+
+    def behind(self, change: Suggestion, generators: Sequence[Callable[[Survey], Iterator[Option]]]) -> list[Option]:
+        """Apply a change, return the further options that arise, and undo it."""
+        with self._changed(change) as pod:
+            if pod is None:
+                return []
+            survey = self._survey(pod)
+            return [option for generator in generators for option in generator(survey) if option]
+
+    @contextmanager
+    def _changed(self, change: Suggestion) -> Iterator[PodInfo | None]:
+        """The state with a change, for a while; the pod as it is then, None where a node of it is gone."""
+        with applied(self.state, change) as possible:
+            yield edited(self.pod, change, self.state) if possible else None
+
+
+@contextmanager
+def applied(state: ClusterState, change: Suggestion) -> Iterator[bool]:
+    """Temporarily apply a change to the cluster. Yield False, and change nothing, if one of its nodes is gone."""
+    if not all(name in state.nodes for name in change.nodes):
+        yield False
+        return
+    with ExitStack() as stack:
+        nodes = stack.enter_context(state.what_if_nodes())
+        stack.enter_context(_other_objects(state, change.objects))
+        for name, edit in change.nodes.items():
+            nodes.set(edit(state.nodes.node(state.nodes.rows[name])))
+        for node in change.new:
+            nodes.set(node)
+        pods = stack.enter_context(state.what_if())
+        for pod in change.gone:
+            there = state.pods.get(pod.uid)
+            if there is not None:
+                pods.remove(there)
+        for pod in change.come:
+            pods.add(pod, pod.node_name)
+        yield True
+
+
+def edited(pod: PodInfo, change: Suggestion, state: ClusterState) -> PodInfo:
+    """Return the record of a pod as a change would make it."""
+    if change.pod is None:
+        return pod
+    info = state.info(change.pod(whole(pod)))
+    return replace(
+        pod, shape=info.shape, usage=info.usage, priority=info.priority, preemption_policy=info.preemption_policy
+    )
+
+
+def whole(pod: PodInfo) -> Pod:
+    """Rebuild a Pod from its cached record, with the fields that scheduling reads and no status."""
+    known = pod.shape.pod
+    metadata = replace(known.metadata, name=pod.name, uid=pod.uid, resource_version=pod.resource_version)
+    spec = replace(known.spec, priority=pod.priority, preemption_policy=pod.preemption_policy)
+    return replace(known, metadata=metadata, spec=spec)
+
+
+@contextmanager
+def _other_objects(state: ClusterState, objects: Sequence[tuple[str, Any]]) -> Iterator[None]:
+    """Let objects take the place of those of their name, or come, for a while."""
+    before = []
+    try:
+        for kind, item in objects:
+            meta = item.metadata
+            before.append((kind, meta.namespace, meta.name, state.objects.get(kind, meta.namespace, meta.name)))
+            state.set_object(kind, item)
+        yield
+    finally:
+        for kind, namespace, name, item in reversed(before):
+            if item is None:
+                state.remove_object(kind, namespace, name)
+            else:
+                state.set_object(kind, item)

@@ -1,0 +1,40 @@
+"""Builds the suggestion to remove pods."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from scheduler.api.owners import controller_of
+from scheduler.framework.explain.suggestion import Suggestion
+from scheduler.framework.explain.wording import count, listed, open_, opens
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from scheduler.cache.pods import PodInfo
+
+REMOVE: Final = 50
+COST_PER_POD: Final = 5
+
+
+def is_of_node(pod: PodInfo) -> bool:
+    """Whether the pod comes with its node: of a daemon set, or a static one."""
+    owner = controller_of(pod.shape.pod.metadata)
+    return owner is not None and owner.kind in ("DaemonSet", "Node")
+
+
+def removal(pods: Sequence[PodInfo], *, solves: Iterable[str]) -> Suggestion:
+    """Return the suggestion to remove these pods."""
+    nodes = listed(sorted({pod.node_name for pod in pods}))
+    highest = max(pod.priority for pod in pods)
+    most = f"{count(len(pods), 'pod')} of priority {highest}{' at most' if len(pods) > 1 else ''}"
+    words = f"{listed([pod.key for pod in pods])} gone from {nodes} ({most})"
+    return Suggestion(
+        kind="removePods",
+        details={"pods": ",".join(pod.key for pod in pods), "priority": str(highest)},
+        cost=REMOVE + COST_PER_POD * len(pods),
+        what=lambda _: words,
+        effect=opens if len(pods) == 1 else open_,
+        solves=frozenset(solves),
+        gone=tuple(pods),
+    )

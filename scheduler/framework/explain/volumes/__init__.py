@@ -1,0 +1,1 @@
+"""Explanations and suggestions about claims, shared by all volume plugins."""

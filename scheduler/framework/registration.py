@@ -1,0 +1,66 @@
+"""A plugin's registration: its name, its factory and the type of its arguments."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pkgutil import resolve_name
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+
+from scheduler.config.args.base import PluginArgs
+from scheduler.config.args.registry import ArgsProvider
+
+if TYPE_CHECKING:
+    from scheduler.framework.handle import Factory, Handle
+    from scheduler.framework.interface import Plugin
+
+
+@dataclass(frozen=True)
+class Registration(ArgsProvider):
+    """A plugin factory that also tells the configuration loader the type of the plugin's arguments.
+
+    `factory` and `args` are objects, or "module:attribute" references that are imported once a profile enables the
+    plugin. With `args`, the factory receives a defaulted and validated instance of that type.
+    """
+
+    name: str
+    factory: Factory | str
+    args: type[PluginArgs] | str | None = None
+
+    def args_type(self) -> type[PluginArgs] | None:
+        """Return the type of the arguments, if any. Raises ValueError if it cannot be imported or used."""
+        if self.args is None:
+            return None
+        kind = _resolve(self.args)
+        if not (isinstance(kind, type) and issubclass(kind, PluginArgs)):
+            raise ValueError(f"{self.args!r} is not a subclass of PluginArgs")
+        try:
+            msgspec.inspect.type_info(kind)
+        except (NameError, TypeError) as exc:
+            raise ValueError(f"{kind.__name__} has an annotation that cannot be used at run time: {exc}") from exc
+        try:
+            kind()
+        except (TypeError, ValueError) as exc:
+            raise ValueError(f"every field of {kind.__name__} needs a valid default: {exc}") from exc
+        return kind
+
+    def __call__(self, args: Any, handle: Handle) -> Plugin:
+        """Build the plugin. Raises ValueError if the factory cannot be loaded or `args` has the wrong type."""
+        kind = self.args_type()
+        if kind is not None and not isinstance(args, kind):
+            raise ValueError(f"args must be a {kind.__name__}; pass the plugin registry to load_config")
+        factory = _resolve(self.factory)
+        if not callable(factory):
+            raise ValueError(f"{self.factory!r} is not callable")
+        plugin: Plugin = factory(args, handle)
+        return plugin
+
+
+def _resolve(reference: object) -> object:
+    if not isinstance(reference, str):
+        return reference
+    try:
+        return resolve_name(reference)
+    except (ImportError, AttributeError) as exc:
+        raise ValueError(f"cannot import {reference!r}: {exc}") from exc

@@ -1,0 +1,1 @@
+"""Caches plugin results by pod shape and node row."""

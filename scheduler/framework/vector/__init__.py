@@ -1,0 +1,1 @@
+"""Helpers for plugins that evaluate all nodes at once."""

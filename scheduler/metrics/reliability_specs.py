@@ -1,0 +1,51 @@
+"""Berth's metrics for faults that the scheduler survived, and for the freshness of its cache."""
+
+from __future__ import annotations
+
+from scheduler.metrics.instruments import Spec
+
+OBJECT_ERRORS = Spec(
+    "berth_object_errors_total",
+    "ALPHA",
+    "Number of times an API object could not be read or applied to the cache, by kind.",
+    labels=("kind",),
+)
+PLUGIN_ERRORS = Spec(
+    "berth_plugin_errors_total",
+    "ALPHA",
+    "Number of exceptions that plugins raised outside filtering and scoring, by plugin and extension point.",
+    labels=("plugin", "extension_point"),
+)
+FAST_PATH_ERRORS = Spec(
+    "berth_fast_path_errors_total",
+    "ALPHA",
+    "Number of attempts that fell back to the full path because the fast path raised an exception.",
+)
+FAST_PATH_FALLBACKS = Spec(
+    "berth_fast_path_fallbacks_total",
+    "ALPHA",
+    "Number of attempts that took the full path instead of the fast path, by reason.",
+    labels=("reason",),
+)
+CACHE_STALENESS = Spec(
+    "berth_cache_staleness_seconds",
+    "ALPHA",
+    "Seconds since the watch of a resource was last known to be working.",
+    labels=("resource",),
+)
+CACHE_REPAIRS = Spec(
+    "berth_cache_repairs_total",
+    "ALPHA",
+    "Number of differences from the API server that reconciliation found in the cache, by resource and difference.",
+    labels=("resource", "difference"),
+)
+WRITES_FENCED = Spec(
+    "berth_writes_fenced_total",
+    "ALPHA",
+    "Number of writes that were dropped because this process did not hold the lease.",
+)
+PREEMPTION_BACKOFFS = Spec(
+    "berth_preemption_backoffs_total",
+    "ALPHA",
+    "Number of times preemption was postponed because the pod's earlier preemptions did not get it a node.",
+)

@@ -1,0 +1,1 @@
+"""Live configuration: file reloads and the SchedulerProfile controller."""

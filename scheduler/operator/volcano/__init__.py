@@ -1,0 +1,1 @@
+"""Replaces Volcano's PodGroup and Queue controllers in clusters that lack them."""

@@ -1,0 +1,136 @@
+"""Runs the PodGroup and Queue controllers on the leader, while the CRDs exist and Volcano itself does not."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from typing import TYPE_CHECKING, Any, Final, NoReturn
+
+from scheduler.client.backoff import Backoff
+from scheduler.client.errors import ApiError, TransportError
+from scheduler.client.kinds import PODS, resource_for_kind
+from scheduler.client.workqueue import WorkQueue
+from scheduler.operator.volcano.groups import GroupController
+from scheduler.operator.volcano.queues import QueueController
+from scheduler.operator.watch import watch_resource
+from scheduler.volcano.kinds import JOBS, POD_GROUPS, QUEUES
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Mapping
+
+    from scheduler.client.auth import Connection
+    from scheduler.client.interface import Source
+    from scheduler.client.transport.session import Session
+    from scheduler.framework.handle import Handle
+
+log = logging.getLogger(__name__)
+
+POLL: Final = 1.0
+"""Seconds between checks whether the operator should run."""
+DETECT_EVERY: Final = 30.0
+FIRST_EVENT: Final = 30.0
+
+
+class VolcanoOperator:
+    """Create it before the informers start. It writes nothing until `run` is called.
+
+    With `detect`, it is idle while the cluster serves Volcano's Job API, which comes with Volcano's controllers.
+    """
+
+    def __init__(
+        self,
+        handle: Handle,
+        name: str,
+        source: Source,
+        session: Session,
+        connection: Connection,
+        *,
+        detect: bool,
+        on_signals_taken: Callable[[], None],
+    ) -> None:
+        self._handle = handle
+        self._session = session
+        self._connection = connection
+        self._on_signals_taken = on_signals_taken
+        self._volcano_found: bool | None = None if detect else False
+        self._detect_at = 0.0 if detect else float("inf")
+        self._active = False
+        self._work = WorkQueue(handle.spawn)
+        self._groups = GroupController(handle, name, self._submit)
+        self._queues = QueueController(handle.writer, self._submit)
+        source.informer(PODS).add_handler(self._groups.on_pod)
+        groups = source.informer(resource_for_kind(POD_GROUPS), isolated=True)
+        groups.add_handler(self._groups.on_group)
+        groups.add_handler(self._queues.on_group)
+
+    async def run(self) -> NoReturn:
+        """Reconcile until cancelled."""
+        while True:
+            if await self._is_needed():
+                await self._operate()
+            await asyncio.sleep(POLL)
+
+    async def _operate(self) -> None:
+        log.info("Creating PodGroups for pods without one, and keeping the status of Queues")
+        self._active = True
+        self._groups.resync()
+        watch = asyncio.create_task(self._watch_queues(), name="Queues")
+        try:
+            while await self._is_needed():
+                await asyncio.wait({watch}, timeout=POLL)
+        finally:
+            self._active = False
+            self._work.clear()
+            watch.cancel()
+            await asyncio.wait({watch})
+
+    async def _watch_queues(self) -> NoReturn:
+        backoff = Backoff(POLL)
+        while True:
+            self._queues.forget_queues()
+            try:
+                await self._watch_once()
+            except Exception as exc:
+                log.warning("the watch of Queues ended (%s: %s)", type(exc).__name__, exc)
+            await asyncio.sleep(backoff.next())
+
+    async def _watch_once(self) -> None:
+        """Run kopf. Its single API discovery can miss a new CRD, so give up if not even the default queues arrive."""
+
+        def on_event(event: str | None, body: Mapping[str, Any]) -> None:
+            if not first_event.expired():
+                first_event.reschedule(None)
+            self._queues.on_queue(event, body)
+
+        names = QUEUES.resource.group, QUEUES.resource.version, QUEUES.resource.plural
+        async with asyncio.timeout(FIRST_EVENT) as first_event:
+            await watch_resource(self._connection, names, on_event, on_signals_taken=self._on_signals_taken)
+
+    async def _is_needed(self) -> bool:
+        if not (self._handle.watched(POD_GROUPS).synced and self._handle.watched(QUEUES).synced):
+            return False
+        now = asyncio.get_running_loop().time()
+        if now >= self._detect_at:
+            await self._detect()
+            self._detect_at = now + (POLL if self._volcano_found is None else DETECT_EVERY)
+        return self._volcano_found is False
+
+    async def _detect(self) -> None:
+        try:
+            await self._session.request("GET", f"/apis/{JOBS.resource.api_version}", within=DETECT_EVERY)
+        except (ApiError, TransportError) as exc:
+            if isinstance(exc, ApiError) and exc.is_not_found:
+                self._volcano_found = False
+            else:
+                log.warning("cannot tell whether Volcano is installed (see --volcano-operator): %s", exc)
+            return
+        if not self._volcano_found:
+            log.info(
+                "Volcano is installed, so its controllers open Queues and create PodGroups; "
+                "if they do not run, set --volcano-operator=true"
+            )
+        self._volcano_found = True
+
+    def _submit(self, key: str, work: Callable[[], Awaitable[object]], *, urgent: bool = True) -> None:
+        if self._active:
+            self._work.put(key, work, urgent=urgent)

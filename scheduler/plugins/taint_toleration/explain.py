@@ -1,0 +1,53 @@
+"""The explanations of the TaintToleration plugin."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+import numpy.typing as npt
+
+from scheduler.api.tolerations import count_intolerable, find_untolerated, prefer_no_schedule_tolerations
+from scheduler.framework.explain.interface import FilterExplainer, ScoreExplainer, ScorePair
+from scheduler.framework.explain.wording import Words, be, count, taint_text
+from scheduler.plugins.taint_toleration.suggest import taint_options
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+
+    from scheduler.api.objects import Taint
+    from scheduler.framework.explain.suggestion import Option
+    from scheduler.framework.explain.survey import Rows, Survey
+    from scheduler.framework.status import Status
+
+
+class TaintTolerationExplainer(FilterExplainer, ScoreExplainer):
+    """Explains untolerated taints."""
+
+    explain_order = 20
+    ignores_other_pods = True
+
+    def describe_rejection(self, survey: Survey, status: Status, rows: Rows) -> Iterator[tuple[Words, Rows]]:
+        """Group the nodes by their first untolerated taint."""
+        del status
+        table = survey.state.nodes
+        tolerations = survey.pod.shape.pod.spec.tolerations
+        found: dict[str, list[npt.NDArray[np.bool_]]] = {}
+        ids = table.taints.ids[rows]
+        for identifier in np.unique(ids).tolist():
+            taints: Any = table.taints.values[identifier]
+            taint: Taint | None = find_untolerated(taints, tolerations)
+            text = "tainted" if taint is None else f"tainted {taint_text(taint)}"
+            found.setdefault(text, []).append(ids == identifier)
+        for text, masks in found.items():
+            yield be(text), rows[np.logical_or.reduce(masks)]
+
+    def suggest(self, survey: Survey) -> Iterable[Option]:
+        """Suggest tolerating or removing the taints."""
+        return taint_options(survey)
+
+    def describe_scores(self, pair: ScorePair) -> str:
+        """Compare the numbers of untolerated PreferNoSchedule taints."""
+        soft = prefer_no_schedule_tolerations(pair.pod.shape.pod.spec.tolerations)
+        one, two = (count_intolerable(pair.state.nodes.node(place).spec.taints, soft) for place in pair.rows)
+        return f"{one} against {count(two, 'taint')} with effect PreferNoSchedule not tolerated"

@@ -1,0 +1,1 @@
+"""Finds the running scheduler and calls its decisions API."""

@@ -1,0 +1,1 @@
+"""Runs the scheduler on an in-process cluster, and compares the results."""

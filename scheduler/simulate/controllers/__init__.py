@@ -1,0 +1,1 @@
+"""Models of the workload controllers in kube-controller-manager."""

@@ -1,0 +1,49 @@
+"""Findings: what a simulation did not model, and the failures that leave no pending pod."""
+
+from __future__ import annotations
+
+from enum import StrEnum
+
+import msgspec
+
+
+class FindingKind(StrEnum):
+    """The kind of a finding. The values appear in JSON output."""
+
+    NOT_SIMULATED = "NotSimulated"
+    """Something that could affect the answer was not read or modelled."""
+    NOT_CREATED = "NotCreated"
+    """Admission would reject a pod or a claim."""
+    STUCK_ROLLOUT = "StuckRollout"
+    BLOCKED_DRAIN = "BlockedDrain"
+    NO_SCHEDULER = "NoScheduler"
+    """A change displaced a pod that no profile schedules."""
+    NOTE = "Note"
+    """Modelled behaviour that may surprise the user, such as a suspended Job without pods."""
+
+
+class Finding(msgspec.Struct, frozen=True):
+    """A fact that belongs with a simulation's answer.
+
+    `subject` is an object ("Deployment shop/web"), a file, or "" for the whole input. `message` does not repeat it.
+    `pods` is the number of pods affected, or 0 if unknown.
+    """
+
+    kind: FindingKind
+    subject: str
+    message: str
+    pods: int = 0
+
+    @property
+    def is_failure(self) -> bool:
+        """Whether the change would not complete, which fails `--fail-on pending`."""
+        return self.kind not in (FindingKind.NOT_SIMULATED, FindingKind.NOTE)
+
+    def __str__(self) -> str:
+        return f"{self.subject}: {self.message}" if self.subject else self.message
+
+
+def abbreviated(names: list[str], shown: int = 3) -> str:
+    """Join the first names, and count the rest."""
+    more = len(names) - shown
+    return ", ".join(names[:shown]) + (f" and {more:,} more" if more > 0 else "")

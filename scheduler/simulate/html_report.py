@@ -1,0 +1,194 @@
+"""Builds a self-contained HTML report: the web UI with a simulation's data embedded."""
+
+from __future__ import annotations
+
+import time
+from collections import Counter
+from typing import TYPE_CHECKING, Any, Final
+
+import msgspec
+from msgspec.structs import replace
+
+from scheduler.api.times import format_time
+from scheduler.explain.cluster_view import node_pods, nodes_view, overview
+from scheduler.explain.decision_view import of_decision
+from scheduler.explain.pending import pending_view
+from scheduler.explain.places import place_of
+from scheduler.explain.pod_view import PENDING
+from scheduler.explain.pod_view import SCHEDULED as PLACED
+from scheduler.explain.views import Decision, Evaluation, PodView, Summary, SummaryPage
+from scheduler.server.page.document import Document, packed, report, unpacked
+from scheduler.simulate.decisions import SCHEDULED, UNSCHEDULABLE
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from scheduler.assembly.skew import ClusterVersion
+    from scheduler.cycle import algorithm
+    from scheduler.cycle.outcome import Failure
+    from scheduler.explain.views import Pending
+    from scheduler.queue.entry import QueuedPod
+    from scheduler.simulate.decisions import PodDecision
+    from scheduler.simulate.simulation import Simulation
+
+_SIZE: Final = 24 * 1024 * 1024
+_BEST: Final = 20
+_TURNED_DOWN: Final = "rejected after a node had been picked"
+
+_encode = msgspec.json.Encoder().encode
+
+
+class Report:
+    """Collects a simulation's decisions; pass `add` as its observer.
+
+    Decisions are stored in full up to `size` compressed bytes. Later ones have only their best nodes and the
+    rejections.
+    """
+
+    def __init__(self, *, size: int = _SIZE) -> None:
+        self._left = size
+        self._answers: dict[str, str] = {}
+        self._summaries: list[Summary] = []
+
+    def __len__(self) -> int:
+        """How many attempts there were."""
+        return len(self._summaries)
+
+    def add(self, entry: QueuedPod, decision: algorithm.Decision | None, failure: Failure | None, node: str) -> None:
+        """An attempt came to an end. Times are left out, as none passes in a simulation."""
+        summary = Summary(
+            id=len(self._summaries) + 1,
+            time="",
+            pod=entry.pod.key,
+            uid=entry.pod.uid,
+            profile=entry.pod.scheduler_name,
+            attempt=entry.attempts,
+            result="",
+            node=node if failure is None else "",
+        )
+        view = replace(of_decision(decision, failure, summary), steps=())
+        self._summaries.append(view.summary)
+        self._keep(view)
+
+    def document(
+        self,
+        simulation: Simulation,
+        decisions: Iterable[PodDecision],
+        notes: Sequence[str] = (),
+        *,
+        version: ClusterVersion | None = None,
+    ) -> Document:
+        """The document. `decisions` is what became of the pods in the end, `notes` what is to be said above all.
+
+        `version` is that of the live cluster that was simulated, if any.
+        """
+        decisions = list(decisions)
+        self._settle(decisions)
+        scheduler, now = simulation.scheduler, time.time()
+        at_a_glance = overview(scheduler, None, leader=True, started=now, now=now)
+        if version is not None:
+            at_a_glance = version.added_to(at_a_glance)
+        counts = Counter(summary.result for summary in self._summaries)
+        answers: dict[str, Any] = {
+            "overview": replace(at_a_glance, counts=counts, records=len(self)),
+            "pending": _timeless(pending_view(scheduler, now)),
+            "nodes": nodes_view(scheduler.state, now),
+            "decisions": SummaryPage(items=tuple(reversed(self._summaries))),
+            **{f"nodes/{name}": node_pods(scheduler.state, name) for name in scheduler.state.nodes.rows},
+            **{f"pods/{pod.pod}": pod for pod in self._pods(simulation)},
+        }
+        for decision in decisions:
+            if decision.why_not is not None:
+                answers[f"pods/{decision.pod}/evaluation"] = _evaluation(decision, now)
+        self._answers |= {path: packed(_encode(answer)) for path, answer in answers.items()}
+        title = f"simulation of {_counted(len(decisions), 'pod')}"
+        return report(title, self._answers, notes=notes)
+
+    def _keep(self, view: Decision) -> None:
+        path = f"decisions/{view.summary.id}"
+        text = packed(_encode(view))
+        if len(text) > self._left:
+            text = packed(_encode(_shortened(view)))
+        self._left -= len(text)
+        self._answers[path] = text
+
+    def _settle(self, decisions: Iterable[PodDecision]) -> None:
+        """Update the result of a pod that was rejected at Permit, after its node was selected."""
+        ends = {decision.pod: decision for decision in decisions}
+        latest: set[str] = set()
+        for place in reversed(range(len(self._summaries))):
+            summary = self._summaries[place]
+            first, end = summary.pod not in latest, ends[summary.pod]
+            latest.add(summary.pod)
+            if summary.result != SCHEDULED or (first and end.node is not None):
+                continue
+            result, message = (end.status, end.message) if first else (UNSCHEDULABLE, _TURNED_DOWN)
+            self._summaries[place] = replace(summary, result=result, node="", message=message)
+            path = f"decisions/{summary.id}"
+            view = msgspec.json.decode(unpacked(self._answers[path]), type=Decision)
+            self._answers[path] = packed(_encode(replace(view, summary=self._summaries[place])))
+
+    def _pods(self, simulation: Simulation) -> Iterable[PodView]:
+        """Build the views of attempted and pending pods. The web UI looks up their decisions separately."""
+        tried: dict[str, list[Summary]] = {}
+        for summary in reversed(self._summaries):
+            tried.setdefault(summary.pod, []).append(summary)
+        queue = simulation.scheduler.queue
+        waiting = {entry.pod.key: entry for entries in queue.pending().values() for entry in entries}
+        for key in {**tried, **waiting}:
+            attempts = tuple(tried.get(key, ()))
+            entry = waiting.get(key)
+            placed = entry is None and attempts[0].result == SCHEDULED
+            yield PodView(
+                pod=key,
+                uid=attempts[0].uid if attempts else "",
+                state=PLACED if placed else PENDING,
+                profile=attempts[0].profile if attempts else "",
+                node=attempts[0].node if placed else "",
+                priority=entry.pod.priority if entry is not None else 0,
+                queue=place_of(simulation.scheduler, entry) if entry is not None else "",
+                attempts=len(attempts),
+                waits_for=_waits_for(entry),
+                decisions=attempts,
+            )
+
+
+def _waits_for(entry: QueuedPod | None) -> tuple[str, ...]:
+    if entry is None:
+        return ()
+    return (entry.gating_plugin,) if entry.gated else tuple(sorted(entry.rejectors))
+
+
+def _shortened(view: Decision) -> Decision:
+    """Trim the feasible nodes to the best ones, leaving rejected nodes unchanged."""
+    feasible = view.feasible
+    if len(feasible.names) <= _BEST:
+        return view
+    columns = tuple(
+        replace(
+            column,
+            raw=column.raw[:_BEST],
+            normalized=column.normalized[:_BEST],
+            weighted=column.weighted[:_BEST],
+        )
+        for column in feasible.columns
+    )
+    best = replace(feasible, names=feasible.names[:_BEST], totals=feasible.totals[:_BEST], columns=columns)
+    what = f"the report reached its size limit, so only the best {_BEST} of {len(feasible.names)} nodes are in it"
+    return replace(view, feasible=best, incomplete=what)
+
+
+def _timeless(pending: Pending) -> Pending:
+    """Without the times, which are made up."""
+    return replace(pending, groups=tuple(replace(group, oldest="", next_try="") for group in pending.groups))
+
+
+def _evaluation(decision: PodDecision, now: float) -> Evaluation:
+    """Why a pod fits nowhere as things are in the end, and what would help."""
+    time_ = format_time(now)
+    summary = Summary(id=0, time=time_, pod=decision.pod, result=decision.status, message=decision.message)
+    return Evaluation(time=time_, decision=Decision(summary=summary), why_not=decision.why_not)
+
+
+def _counted(count: int, what: str) -> str:
+    return f"{count:,} {what}" if count == 1 else f"{count:,} {what}s"

@@ -1,0 +1,1 @@
+"""Reads simulation inputs from files or a live cluster."""

@@ -1,0 +1,211 @@
+"""The objects of all inputs of a simulation, with later inputs laid over earlier ones."""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import TYPE_CHECKING, Any, Final, TypeAlias
+
+from scheduler.api.meta import Model
+from scheduler.api.objects import Node, Pod, PriorityClass
+from scheduler.api.resources import CustomObject, resource_of
+from scheduler.assembly.errors import ManifestError
+from scheduler.escaping import escape_line
+from scheduler.simulate.admission.apply import applied_over, is_stored
+from scheduler.simulate.controllers.apply import apply_workload
+from scheduler.simulate.findings import Finding, FindingKind
+from scheduler.simulate.inputs.decoding import decode_declared
+from scheduler.simulate.inputs.directories import KUSTOMIZATION
+from scheduler.simulate.inputs.unknown_kinds import effect_of, unknown_kind_findings
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from scheduler.api.kinds import Kind
+    from scheduler.assembly.skew import ClusterVersion
+    from scheduler.simulate.snapshot.archive import About
+    from scheduler.simulate.workloads import Workload
+
+CLUSTER: Final = "the cluster"
+
+
+class Manifests:
+    """The simulation input: objects with API server defaults, the configuration, and notes on what was skipped.
+
+    - `config`: the location and value of the KubeSchedulerConfiguration.
+    - `workloads`: objects with pod templates, by kind, namespace and name.
+    - `skipped`: counts of objects that scheduling does not read, by kind.
+    - `other_versions`: the apiVersions of the documents whose kinds are not built in.
+    - `replaced`: counts of objects that replaced earlier ones, by the source of the replacement.
+    - `left_out`: the resources (by plural name) that could not be listed, and the consequence.
+    - `notes`: other remarks on the input, one sentence each.
+    - `findings`: what could affect the answer and was not read. `unsupported` counts the `skipped` objects among them.
+    - `snapshots`: the header of each snapshot, by source.
+    - `directories`: the inputs that are directories.
+    - `namespace`: the namespace for documents that name none.
+    - `count`: the number of objects read so far.
+    - `cluster_version`: the version of the live cluster that was read, if any.
+
+    An object replaces one of the same kind and name from an earlier input, and takes its position. Names must be unique
+    within one input.
+    """
+
+    def __init__(self) -> None:
+        self.config: tuple[str, dict[str, Any]] | None = None
+        self.workloads: dict[tuple[str, str, str], Workload] = {}
+        self.skipped: Counter[str] = Counter()
+        self.other_versions: set[str] = set()
+        self.replaced: Counter[str] = Counter()
+        self.left_out: dict[str, str] = {}
+        self.notes: list[str] = []
+        self.cluster_version: ClusterVersion | None = None
+        self.findings: list[Finding] = []
+        self.unsupported: Counter[str] = Counter()
+        self.snapshots: dict[str, About] = {}
+        self.directories: set[str] = set()
+        self.namespace = ""
+        self.count = 0
+        self._added: list[tuple[str, str, Any]] = []
+        """The input, place and value of every object and workload, including replaced ones."""
+        self._objects: dict[_Key, Model] = {}
+        self._places: dict[_Key, str] = {}
+        self._here: dict[tuple[type, str, str, str], str] = {}
+        self._input = ""
+        self._unknown: list[tuple[str, list[tuple[str, dict[str, Any]]]]] = [("", [])]
+        """For each input, its name and the (place, document) pairs of kinds that are not built in."""
+
+    @property
+    def objects(self) -> list[Model]:
+        """All objects, in the order of the input."""
+        return list(self._objects.values())
+
+    def begin(self, source: str) -> None:
+        """Start a new input, whose objects override those of earlier inputs."""
+        self._here = {}
+        self._input = source
+        self._unknown.append((source, []))
+
+    def set_aside(self, place: str, value: dict[str, Any]) -> None:
+        """Store a document of a kind that is not built in, until the configuration is known."""
+        self._unknown[-1][1].append((place, value))
+        self.count += 1
+        self.other_versions.add(value["apiVersion"])
+
+    def declare(self, kinds: Sequence[Kind[Any]], live: Iterable[Model] = ()) -> None:
+        """Add the documents of these kinds, on top of the cluster's `live` objects. Raises ManifestError."""
+        for item in live:
+            self._objects.setdefault(_key(item), item)
+            self._added.append((CLUSTER, CLUSTER, item))
+        unread = []
+        unknown, self._unknown = self._unknown, []
+        for source, values in unknown:
+            self.begin(source)
+            for place, value in values:
+                if (declared := decode_declared(place, value, kinds)) is not None:
+                    self.add(place, declared)
+                    self.skipped -= Counter([value["kind"]])
+                else:
+                    unread.append(value)
+        self.findings += unknown_kind_findings(unread)
+        self.unsupported.update(value["kind"] for value in unread if effect_of(value))
+        present = {type_ for type_, _, _ in self._objects}
+        missing = [kind for kind in kinds if kind.resource.type not in present and not kind.optional]
+        self.notes += [f"The input has no {kind}, which a plugin reads." for kind in missing]
+
+    def add(self, place: str, item: Model) -> None:
+        """Add an object. Raises ManifestError if this input has one of its kind and name already."""
+        key = _key(item)
+        self._register(place, (resource_of(type(item)).kind, *key[1:]), item)
+        if key in self._objects:
+            self.replaced[self._input] += 1
+            item = applied_over(self._objects[key], item)
+        self._places[key] = place
+        self._objects[key] = item
+
+    def add_workload(self, workload: Workload) -> None:
+        """Add a workload. Raises ManifestError if this input already has one of its kind and name."""
+        self._register(workload.place, workload.key, workload)
+        old = self.workloads.get(workload.key)
+        if old is not None and workload.stored and not old.stored:
+            message = f"its manifest is overridden by the dump in {self._input}; pass the dump first"
+            self.findings.append(Finding(FindingKind.NOT_SIMULATED, workload.title, message))
+        self.workloads[workload.key] = apply_workload(old, workload)
+
+    def _register(self, place: str, key: tuple[str, str, str], item: object) -> None:
+        if (first := self._here.get((type(item), *key))) is not None:
+            kind, namespace, name = key
+            named = escape_line(f"{kind} {f'{namespace}/' if namespace else ''}{name}")
+            hints = "".join(f"\n{finding}" for finding in self.findings if finding.message == KUSTOMIZATION)
+            raise ManifestError(f"{place}: {named} is there twice; it is in {first} as well{hints}")
+        self._here[type(item), *key] = place
+        self._added.append((self._input, place, item))
+        self.count += 1
+
+    def noted(self, subject: str, sentence: str) -> Finding:
+        """Add a note on something that was not simulated, and return it as a finding for structured output."""
+        self.notes.append(sentence)
+        return Finding(FindingKind.NOT_SIMULATED, subject, sentence)
+
+    def require_objects(self) -> None:
+        """Raise ManifestError if no input had an object."""
+        if not self.count:
+            raise ManifestError("the input is empty: there are no objects in it")
+
+    def check_anonymized(self, *, has_other_input: bool = False) -> None:
+        """Record a finding for each anonymized snapshot that is combined with other objects."""
+        message = "this snapshot is anonymized, so its names, namespaces and labels do not match the other input"
+        for source, about in self.snapshots.items():
+            if about.anonymized and (has_other_input or len({entry[0] for entry in self._added}) > 1):
+                self.findings.append(Finding(FindingKind.NOT_SIMULATED, source, message))
+
+    def baseline(self, *, has_change: bool) -> Manifests:
+        """Return the input as it was before the change. `has_change` is whether flags make a change.
+
+        That is the first input with nodes, plus the other inputs' objects that come from a cluster, except workloads.
+        If a single file is all there is, its new objects are the change, as are a directory's new pods and workloads.
+        """
+        base = next((source for source, _, item in self._added if isinstance(item, Node)), None)
+        is_alone = not has_change and all(source == base != CLUSTER for source, _, _ in self._added)
+        is_whole = not is_alone or base in self.snapshots
+        before = Manifests()
+        for source, place, item in self._added:
+            in_base = source == CLUSTER or (source == base and is_whole)
+            if (is_alone or source in self.directories) and _is_new_work(item):
+                continue
+            if source != before._input:
+                before.begin(source)
+            if not isinstance(item, Model):
+                if in_base and item.key not in before.workloads:
+                    before.add_workload(item)
+            elif _key(item) not in before._objects and (in_base or _existed(item)):
+                before.add(place, item)
+        return before
+
+    def place_of(self, item: Model) -> str:
+        """Where the object of this kind and name was read, "" if there is none."""
+        return self._places.get(_key(item), "")
+
+
+def _is_new_work(item: Any) -> bool:
+    """Return whether the item is a pod or workload that no API server has stored."""
+    if isinstance(item, Model):
+        return isinstance(item, Pod) and not is_stored(item)
+    return not item.stored
+
+
+def _existed(item: Any) -> bool:
+    """Return whether an object is evidently part of the cluster already."""
+    if isinstance(item, Pod):
+        return bool(item.spec.node_name or item.status.phase)
+    if isinstance(item, Node | PriorityClass):  # the stored pods refer to them
+        return True
+    return bool(item.metadata.creation_timestamp) and not isinstance(item, CustomObject)
+
+
+_Key: TypeAlias = "tuple[type[Model], str, str]"
+
+
+def _key(item: Model) -> _Key:
+    """Return an object's identity: type, namespace and name."""
+    metadata: Any = item.metadata  # type: ignore[attr-defined]  # every kind has it; their base class does not say so
+    namespace = (metadata.namespace or "default") if resource_of(type(item)).namespaced else ""
+    return type(item), namespace, metadata.name

@@ -1,0 +1,29 @@
+"""Adds the kinds that plugins declare to a simulation's input."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from scheduler.assembly.configuration import check_plugins
+from scheduler.assembly.declarations import STANDARD, watched_kinds
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping
+
+    from scheduler.api.kinds import Kind
+    from scheduler.config.features import FeatureGates
+    from scheduler.config.types import KubeSchedulerConfiguration
+    from scheduler.framework.handle import Factory
+
+
+def extra_kinds(
+    configs: Iterable[tuple[KubeSchedulerConfiguration, str]], registry: Mapping[str, Factory], gates: FeatureGates
+) -> list[Kind[Any]]:
+    """Return the non-standard kinds that the (configuration, source) pairs watch, each once. Raises ConfigError."""
+    standard = {kind.key for kind in STANDARD}
+    found: dict[str, Kind[Any]] = {}
+    for config, source in configs:
+        for kind in watched_kinds(check_plugins(config, gates=gates, registry=registry, source=source)):
+            if kind.key not in standard and (kind.key not in found or not kind.optional):
+                found[kind.key] = kind
+    return list(found.values())

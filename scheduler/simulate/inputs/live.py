@@ -1,0 +1,241 @@
+"""Lists the objects of a live cluster once, read-only."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+from urllib.parse import quote
+
+import msgspec
+
+from scheduler.api.admission import ADMISSION_KINDS, LimitRange, ResourceQuota, RuntimeClass
+from scheduler.api.conditions import is_terminal
+from scheduler.api.decode import DecodeError, decode_as
+from scheduler.api.objects import Pod
+from scheduler.api.resources import KINDS
+from scheduler.assembly.build import LOOKED_UP, OPTIONAL
+from scheduler.assembly.skew import ClusterVersion, read_version
+from scheduler.client import kinds
+from scheduler.client.auth import AuthError, connect
+from scheduler.client.errors import ApiError, TransportError
+from scheduler.client.transport.session import Session
+from scheduler.simulate.inputs.collection import CLUSTER
+from scheduler.simulate.inputs.ignored_groups import GROUP_ANNOTATION
+from scheduler.simulate.inputs.manifests import ManifestError
+from scheduler.simulate.progress import unseen
+from scheduler.simulate.workloads import API_VERSIONS, Workload, workload_of
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from scheduler.api.kinds import Kind
+    from scheduler.api.meta import Model
+    from scheduler.client.auth import Connection
+    from scheduler.simulate.progress import Progress
+
+_PAGE: Final = 500
+READ: Final[tuple[kinds.Resource[Any], ...]] = (
+    kinds.NODES,
+    kinds.NAMESPACES,
+    kinds.PRIORITY_CLASSES,
+    *LOOKED_UP,
+    kinds.PODS,
+)
+"""All that scheduling reads, in the order in which it is asked for."""
+_ADMISSION: Final[tuple[kinds.Resource[Any], ...]] = tuple(kinds.resource(type_) for type_ in ADMISSION_KINDS)
+_WORKLOADS: Final[tuple[kinds.Resource[Any], ...]] = tuple(
+    kinds.Resource(dict, kind, f"{kind.lower()}s", version.partition("/")[0], "v1", namespaced=True)
+    for kind, version in API_VERSIONS.items()
+    if (version, kind) not in KINDS
+)
+READ_FOR_CREATION: Final = (*_ADMISSION, *_WORKLOADS)
+"""The further kinds that admission and the controllers read."""
+_NEEDED: Final = (kinds.NODES, kinds.PODS)
+_SPREADING: Final = "default spread constraints ignore them"
+_VOLUMES: Final = "pods with volumes may get wrong results"
+_WITHOUT: Final[dict[kinds.Resource[Any], str]] = {
+    **dict.fromkeys(_ADMISSION, "they may change or reject new pods unnoticed"),
+    **dict.fromkeys(_WORKLOADS, "their templates and update strategies are unknown"),
+    kinds.resource(LimitRange): "new pods get no default requests or limits",
+    kinds.resource(ResourceQuota): "quotas do not limit new pods",
+    kinds.resource(RuntimeClass): "new pods lack their overhead, node selectors and tolerations",
+    kinds.NAMESPACES: "namespaceSelectors find namespaces by name only",
+    kinds.PRIORITY_CLASSES: "pods from files cannot reference one",
+    kinds.SERVICES: _SPREADING,
+    kinds.REPLICATION_CONTROLLERS: _SPREADING,
+    kinds.REPLICA_SETS: _SPREADING,
+    kinds.STATEFUL_SETS: _SPREADING,
+    kinds.POD_DISRUPTION_BUDGETS: "preemption ignores disruption budgets",
+    kinds.DEVICE_CLASSES: "resources that stand for devices aren't recognized",
+}
+"""What it means for the simulation that a kind can't be read; the kinds that aren't here are about volumes."""
+_READ_ERRORS: Final = (ApiError, TransportError, AuthError, DecodeError, msgspec.DecodeError)
+_FORBIDDEN: Final = 403
+_NOT_THERE: Final = 404
+_EXPIRED: Final = 410
+
+
+class Live(msgspec.Struct, frozen=True):
+    """A cluster's objects and version, and the effect of each unreadable kind, keyed by its plural name."""
+
+    objects: list[Model]
+    left_out: dict[str, str] = {}
+    version: ClusterVersion = ClusterVersion()
+    namespace: str = ""
+    """The default namespace of the kubeconfig context."""
+    workloads: list[Workload] = []
+
+    @property
+    def notes(self) -> list[str]:
+        """A sentence for each kind that the user has no right to list."""
+        return [
+            f"Skipped because you have no permission to list {plural} in all namespaces: {meaning}."
+            for plural, meaning in self.left_out.items()
+        ]
+
+
+class _ListMeta(msgspec.Struct, rename="camel"):
+    next_token: str = msgspec.field(default="", name="continue")
+    remaining_item_count: int | None = None
+
+
+class _Page(msgspec.Struct):
+    metadata: _ListMeta = msgspec.field(default_factory=_ListMeta)
+    items: list[msgspec.Raw] = []
+
+
+async def read_cluster(
+    kubeconfig: str,
+    context: str,
+    progress: Progress = unseen,
+    *,
+    finished_members: bool = False,
+    creation: bool = False,
+) -> Live:
+    """All objects that scheduling reads. Raises ManifestError if the cluster can't be read."""
+    return await read_all(
+        await _connect(kubeconfig, context), progress, finished_members=finished_members, creation=creation
+    )
+
+
+async def read_kinds(kubeconfig: str, context: str, declared: Sequence[Kind[Any]]) -> tuple[list[Model], list[str]]:
+    """Return the objects of declared kinds, and notes on forbidden optional ones. Raises ManifestError."""
+    found: list[Model] = []
+    notes = []
+    connection = await _connect(kubeconfig, context)
+    async with Session(connection, qps=0) as session:
+        for kind in declared:
+            resource = kinds.resource_for_kind(kind)
+            try:
+                found += await _list(session, resource, unseen)
+            except _READ_ERRORS as exc:
+                if kind.optional and isinstance(exc, ApiError) and exc.is_not_found:
+                    continue  # The running scheduler sees no such objects either.
+                fixes = {
+                    _FORBIDDEN: _missing_right(resource, str(exc)),
+                    _NOT_THERE: f"{kind} is not served in version {resource.version}; {kinds.CRD_FIX}",
+                }
+                message = fixes.get(exc.status) if isinstance(exc, ApiError) else None
+                if message is None or not kind.optional:
+                    raise ManifestError(f"cluster {connection.base_url}: {message or f'{kind}: {exc}'}") from exc
+                notes.append(f"Skipped {kind}: {exc}.")
+    return found, notes
+
+
+async def _connect(kubeconfig: str, context: str) -> Connection:
+    try:
+        return await connect(kubeconfig or None, context=context or None)
+    except AuthError as exc:
+        raise ManifestError(str(exc)) from exc
+
+
+async def read_all(
+    connection: Connection, progress: Progress = unseen, *, finished_members: bool = False, creation: bool = False
+) -> Live:
+    """All objects that scheduling reads, over a connection. Raises ManifestError if they can't be read.
+
+    Nodes and pods are needed. Other kinds are left out where the user has no right to list them.
+    `finished_members` adds the finished pods of PodGroups, which count towards their gangs.
+    `creation` adds the workloads and the kinds that admission reads.
+    """
+    found: list[Model] = []
+    workloads: list[Workload] | None = [] if creation else None
+    refused: dict[kinds.Resource[Any], str] = {}
+    async with Session(connection, qps=0) as session:
+        for resource in (*READ, *READ_FOR_CREATION) if creation else READ:
+            try:
+                found += await _list(session, resource, progress, finished=finished_members, workloads=workloads)
+            except _READ_ERRORS as exc:
+                if not isinstance(exc, ApiError) or exc.status != _FORBIDDEN:
+                    raise ManifestError(f"cluster {connection.base_url}: {resource.plural}: {exc}") from exc
+                refused[resource] = str(exc)
+        version = await read_version(session)
+    if problems := [_missing_right(resource, refused[resource]) for resource in _NEEDED if resource in refused]:
+        raise ManifestError("\n".join(f"cluster {connection.base_url}: {problem}" for problem in problems))
+    if finished_members:
+        found = [item for item in found if not isinstance(item, Pod) or _is_relevant(item)]
+    return Live(
+        found,
+        {resource.plural: _WITHOUT.get(resource, _VOLUMES) for resource in refused},
+        version,
+        connection.namespace,
+        workloads or [],
+    )
+
+
+def _is_relevant(pod: Pod) -> bool:
+    return not is_terminal(pod) or GROUP_ANNOTATION in pod.metadata.annotations
+
+
+def _missing_right(resource: kinds.Resource[Any], refusal: str) -> str:
+    group = f'apiGroups: ["{resource.group}"], resources: ["{resource.plural}"], verbs: ["list"]'
+    return (
+        f"you have no permission to list {resource.plural} in all namespaces, which a simulation needs. "
+        f"A ClusterRole with {group} gives it. The server says: {refusal}"
+    )
+
+
+async def _list(
+    session: Session,
+    resource: kinds.Resource[Any],
+    progress: Progress,
+    *,
+    finished: bool = False,
+    workloads: list[Workload] | None = None,
+) -> list[Model]:
+    """Return the objects of a resource. Those with pod templates are also appended to `workloads`."""
+    templates: list[Workload] = []
+    items: list[Model] = []
+    unfinished = resource is kinds.PODS and not finished
+    selector = f"&fieldSelector={quote(kinds.UNFINISHED_PODS.field, safe='')}" if unfinished else ""
+    token = ""
+    limit = _PAGE
+    what = f"reading {resource.plural}"
+    while True:
+        query = f"?limit={limit}{selector}" + (f"&continue={quote(token, safe='')}" if token else "")
+        try:
+            page = msgspec.json.decode(await session.request("GET", resource.path() + query), type=_Page)
+        except ApiError as exc:
+            if exc.status == _NOT_THERE and (resource.kind in OPTIONAL or resource in READ_FOR_CREATION):
+                return []  # a server without this kind
+            if exc.status != _EXPIRED or not token:
+                raise
+            # The rest of the list has changed too much meanwhile: take all of it at once.
+            items, templates, token, limit = [], [], "", 0
+            continue
+        if workloads is not None and resource.kind in API_VERSIONS:
+            templates += filter(None, (_workload(resource, raw) for raw in page.items))
+        if resource not in _WORKLOADS:
+            items += [decode_as(resource.type, raw) for raw in page.items]
+        left = page.metadata.remaining_item_count
+        done = len(items or templates)
+        progress(what, done, None if left is None else done + left)
+        token = page.metadata.next_token
+        if not token:
+            if workloads is not None:
+                workloads += templates
+            return items
+
+
+def _workload(resource: kinds.Resource[Any], raw: msgspec.Raw) -> Workload | None:
+    value = msgspec.json.decode(raw, type=dict)
+    return workload_of(value | {"apiVersion": resource.api_version, "kind": resource.kind}, CLUSTER)

@@ -1,0 +1,193 @@
+"""Reads Kubernetes objects from multi-document YAML or JSON, directories, standard input and snapshots."""
+
+from __future__ import annotations
+
+import json
+import sys
+from io import BufferedReader
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Final
+
+from scheduler.api.meta import Model
+from scheduler.api.names import generated_name
+from scheduler.api.objects import Node, Pod
+from scheduler.api.resources import KINDS, resource_of
+from scheduler.assembly.errors import ManifestError
+from scheduler.config.load import is_scheduler_config
+from scheduler.simulate.admission.apply import is_stored
+from scheduler.simulate.findings import Finding, FindingKind
+from scheduler.simulate.inputs.collection import Manifests
+from scheduler.simulate.inputs.decoding import decode_document, decode_workload
+from scheduler.simulate.inputs.directories import manifest_files
+from scheduler.simulate.inputs.documents import parse_documents
+from scheduler.simulate.inputs.field_checks import WorkloadFields, field_problems
+from scheduler.simulate.inputs.rejections import name_findings, workload_findings
+from scheduler.simulate.inputs.snapshots import take_snapshot
+from scheduler.simulate.progress import unseen
+from scheduler.simulate.workloads import is_workload
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+
+    from scheduler.simulate.progress import Progress
+
+__all__ = ["STDIN", "ManifestError", "Manifests", "read_manifests"]
+
+STDIN: Final = "-"
+_LIST: Final = "List"
+_ZSTD: Final = b"\x28\xb5\x2f\xfd"
+"""How a snapshot begins, as does whatever zstd has compressed."""
+
+
+def read_manifests(
+    paths: Iterable[str], *, over: Manifests | None = None, progress: Progress = unseen, recursive: bool = False
+) -> Manifests:
+    """Read files, directories (their .yaml, .yml and .json files), "-" for standard input, and snapshots.
+
+    Each input is laid over the earlier ones and over `over`. Raises ManifestError for an invalid or empty input.
+    """
+    found = over if over is not None else Manifests()
+    for path in paths:
+        found.begin(path)
+        counts = [
+            _read_stream(found, source, stream, progress)
+            for source, stream in _streams(path, found.findings, recursive=recursive)
+        ]
+        if path != STDIN and Path(path).is_dir():
+            found.directories.add(path)
+        if not any(counts):
+            raise ManifestError(f"{'standard input' if path == STDIN else path}: empty; there are no objects in it")
+    return found
+
+
+def _read_stream(found: Manifests, source: str, stream: BufferedReader, progress: Progress) -> int:
+    """Add the objects of one file, and return the number of its documents."""
+    progress(f"reading {source}", 0, None)
+    if stream.peek(len(_ZSTD))[: len(_ZSTD)] == _ZSTD:
+        take_snapshot(found, source, stream, progress)
+        return 1
+    count, before = 0, (found.count, found.config)
+    for place, value, own in parse_documents(source, stream.read(), found.findings):
+        count += 1
+        try:
+            _take(found, place, value, own=own)
+        except RecursionError as exc:
+            raise ManifestError(f"{place}: nested too deeply") from exc
+    if (found.count, found.config) == before:  # a failed `kubectl get -o yaml` prints an empty List
+        found.findings.append(Finding(FindingKind.NOTE, source, "this input has no objects"))
+    return count
+
+
+def _streams(path: str, findings: list[Finding], *, recursive: bool) -> Iterator[tuple[str, BufferedReader]]:
+    if path == STDIN:
+        stdin = sys.stdin.buffer
+        yield "standard input", stdin if isinstance(stdin, BufferedReader) else BufferedReader(stdin)  # type: ignore[arg-type]
+        return
+    for file in manifest_files(path, findings, recursive=recursive):
+        try:
+            with file.open("rb") as stream:
+                yield str(file), stream
+        except OSError as exc:
+            raise ManifestError(f"{file}: {exc.strerror or exc}") from exc
+
+
+def add_document(found: Manifests, place: str, value: Any) -> None:
+    """Add a parsed document without modifying it. Raises ManifestError, which names `place`."""
+    try:
+        json.dumps(value, allow_nan=False, skipkeys=True, default=lambda _: None)
+    except (ValueError, RecursionError) as exc:
+        raise ManifestError(f"{place}: {exc}") from exc
+    _take(found, place, value, own=False)
+
+
+def _take(found: Manifests, place: str, value: Any, *, own: bool) -> None:
+    if isinstance(value, Model):
+        found.add(place, value)
+        return
+    if isinstance(value, list):
+        for index, item in enumerate(value):
+            _take(found, f"{place}, item {index}", item, own=own)
+        return
+    if not isinstance(value, dict):
+        raise ManifestError(f"{place}: not a Kubernetes object but {_json_type(value)}")
+    api_version, kind = value.get("apiVersion"), value.get("kind")
+    for field, given in (("apiVersion", api_version), ("kind", kind)):
+        if not isinstance(given, str) or not given:
+            raise ManifestError(
+                f"{place}: {field}: {'missing' if given is None else 'not a name'}; every object needs one"
+            )
+    assert isinstance(api_version, str)
+    assert isinstance(kind, str)
+    if kind.endswith(_LIST) and isinstance(value.get("items", []), list | None):
+        _take_items(found, place, value, api_version, kind.removesuffix(_LIST), own=own)
+    elif is_scheduler_config(value):
+        if found.config is not None:
+            raise ManifestError(f"{place}: a second KubeSchedulerConfiguration; the first is in {found.config[0]}")
+        found.config = (place, value)
+    else:
+        _take_object(found, place, value, KINDS.get((api_version, kind)), own=own)
+
+
+def _take_object(found: Manifests, place: str, value: dict[str, Any], type_: type[Model] | None, *, own: bool) -> None:
+    value = _with_identity(found, value, type_)
+    has_workload = is_workload(value["apiVersion"], value["kind"])
+    if has_workload:
+        _take_workload(found, place, value, has_model=type_ is not None)
+    if type_ is None:
+        found.set_aside(place, value)
+        if not has_workload:
+            found.skipped[value["kind"]] += 1
+        return
+    item = decode_document(place, value, type_, own=own)
+    found.add(place, item)
+    if isinstance(item, Pod) and not is_stored(item):
+        found.findings += name_findings("Pod", item.metadata.namespace or "default", item.metadata.name)
+    is_dumped = type_ in (Pod, Node) and value["metadata"].get("resourceVersion")
+    if not has_workload and not is_dumped:
+        _report(found, place, value, field_problems(type_, value))
+
+
+def _take_workload(found: Manifests, place: str, value: dict[str, Any], *, has_model: bool) -> None:
+    workload = decode_workload(place, value)
+    problems = field_problems(WorkloadFields, value)
+    if workload is not None:
+        found.add_workload(workload)
+        if not workload.stored:
+            found.findings += workload_findings(workload)
+    elif not has_model or (value.get("spec") or {}).get("replicas"):  # a bare selector still serves default spreading
+        problems.append("no pods are created from this document, because it has no pod template")
+    _report(found, place, value, problems)
+
+
+def _report(found: Manifests, place: str, value: dict[str, Any], problems: list[str]) -> None:
+    subject = f"{place}: {value['kind']} {(value.get('metadata') or {}).get('name', '')}"
+    found.findings += [Finding(FindingKind.NOT_SIMULATED, subject, problem) for problem in problems]
+
+
+def _with_identity(found: Manifests, value: dict[str, Any], type_: type[Model] | None) -> dict[str, Any]:
+    """Return the document with its generated name and the default namespace, where it lacks its own."""
+    metadata = value.get("metadata")
+    if not isinstance(metadata, dict):
+        return value
+    added = {}
+    if not metadata.get("name") and isinstance(prefix := metadata.get("generateName"), str) and prefix:
+        added["name"] = generated_name(prefix, found.count)
+    if found.namespace and not metadata.get("namespace") and (type_ is None or resource_of(type_).namespaced):
+        added["namespace"] = found.namespace
+    return {**value, "metadata": metadata | added} if added else value
+
+
+def _take_items(found: Manifests, place: str, value: dict[str, Any], api_version: str, kind: str, *, own: bool) -> None:
+    """The items of a list; those of a list of one kind (PodList) need not repeat what they are."""
+    for index, item in enumerate(value.get("items") or ()):
+        if isinstance(item, dict) and kind:
+            item = {"apiVersion": api_version, "kind": kind, **item}
+        _take(found, f"{place}, items[{index}]", item, own=own)
+
+
+def _json_type(value: Any) -> str:
+    if value is None:
+        return "null"
+    return {str: "a string", bool: "a boolean", int: "a number", float: "a number"}.get(
+        type(value), type(value).__name__
+    )

@@ -1,0 +1,19 @@
+"""Size limits of a simulation's input. Kubernetes supports 5,000 nodes and 150,000 pods."""
+
+from __future__ import annotations
+
+from typing import Final
+
+MAX_REPLICAS: Final = 200_000
+"""Pods of one workload."""
+MAX_CREATED_PODS: Final = 500_000
+"""Pods that all workloads and changes create together."""
+MAX_ADDED_NODES: Final = 20_000
+"""Nodes that all changes add together."""
+MAX_UNPACKED_BYTES: Final = 1 << 30
+"""The size of an unpacked snapshot."""
+
+
+def over_limit(count: int, limit: int, what: str) -> str:
+    """Return an error message if `count` of `what` (a plural noun) exceeds `limit`, or ""."""
+    return f"{count:,} {what} exceed the limit of {limit:,}" if count > limit else ""

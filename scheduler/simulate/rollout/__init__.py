@@ -1,0 +1,1 @@
+"""Changes that proceed only as pods become available: workload rollouts and drains."""

@@ -1,0 +1,137 @@
+"""Finds the disruption budgets that would block a drain.
+
+`kubectl drain` retries evictions, so a budget blocks only if it is still exhausted once the replacements run.
+Sources: pkg/controller/disruption/disruption.go and pkg/registry/core/pod/storage/eviction.go.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
+
+from scheduler.api.conditions import is_terminal, is_terminating
+from scheduler.api.objects import PodDisruptionBudget
+from scheduler.api.owners import controller_of
+from scheduler.api.selectors import SelectorError, compile_label_selector
+from scheduler.simulate.findings import Finding, FindingKind
+from scheduler.simulate.rollout.availability import is_available, scaled
+from scheduler.simulate.workloads import DAEMON_SET, DEPLOYMENT, JOB
+from scheduler.simulate.world import key_of
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator, Mapping
+
+    from scheduler.api.objects import Pod
+    from scheduler.api.selectors import Label, Selector
+    from scheduler.simulate.workloads import Workload, WorkloadKey
+    from scheduler.simulate.world import Key, World
+
+
+@dataclass
+class _Budget:
+    """A budget with its pods, as they would be without the drain.
+
+    `lost` counts healthy evicted pods without a running replacement. `shared` are those that another budget selects.
+    """
+
+    source: PodDisruptionBudget
+    selector: Selector
+    pods: list[Pod] = field(default_factory=list)
+    evicted: list[Pod] = field(default_factory=list)
+    shared: list[Pod] = field(default_factory=list)
+    lost: int = 0
+
+
+def blocked_drains(world: World, final_pods: Iterable[Pod]) -> Iterator[Finding]:
+    """Yield a finding for each budget that rejects an eviction of `world.evicted`, given the pods after scheduling."""
+    workloads = {workload.key: workload for workload in world.workloads}
+    for budget in _affected(world, {key_of(pod): pod for pod in final_pods}):
+        subject = f"PodDisruptionBudget {'/'.join(key_of(budget.source))}"
+        try:
+            count, reason = _blocked(budget, workloads)
+        except ValueError as exc:
+            yield Finding(FindingKind.NOT_SIMULATED, subject, f"it is invalid: {exc}")
+            continue
+        if count:
+            message = f"blocks the eviction of {count} pod{'' if count == 1 else 's'}: {reason}"
+            yield Finding(FindingKind.BLOCKED_DRAIN, subject, message, count)
+
+
+def _by_label(world: World) -> dict[tuple[str, Label | None], list[_Budget]]:
+    """Index the budgets by namespace and a label that they require."""
+    index = defaultdict(list)
+    for (namespace, _), source in world.of(PodDisruptionBudget).items():
+        try:
+            selector = compile_label_selector(source.spec.selector)
+        except SelectorError:
+            continue  # The eviction API also skips such a budget.
+        index[namespace, selector.label].append(_Budget(source, selector))
+    return index
+
+
+def _affected(world: World, final: Mapping[Key, Pod]) -> list[_Budget]:
+    """Return the budgets that select an evicted pod. Pods in the phase Pending are evicted without a check."""
+    index = _by_label(world)
+    evicted = {key_of(pod): pod for pod in world.evicted if pod.status.phase != "Pending"}
+    for key, pod in {**final, **evicted}.items():
+        if is_terminal(pod) or is_terminating(pod):
+            continue
+        labels = pod.metadata.labels
+        candidates = (budget for label in (None, *labels.items()) for budget in index.get((key[0], label), ()))
+        budgets = [budget for budget in candidates if budget.selector.matches(labels)]
+        rolled_out = key not in final and key in world.pods and key not in world.waits_for
+        for budget in budgets:
+            if not rolled_out:  # Otherwise its successor is counted, under another name.
+                budget.pods.append(pod)
+            if key in evicted:
+                (budget.evicted if len(budgets) == 1 else budget.shared).append(pod)
+                replaced = controller_of(pod.metadata) is not None and key in final and is_available(final[key])
+                budget.lost += is_available(pod) and not (replaced or rolled_out)
+    return [budget for budgets in index.values() for budget in budgets if budget.evicted or budget.shared]
+
+
+def _blocked(budget: _Budget, workloads: Mapping[WorkloadKey, Workload]) -> tuple[int, str]:
+    """Return the number of rejected evictions and the reason. Raises ValueError for an invalid limit."""
+    if budget.shared:
+        return len(budget.shared), f"{budget.shared[0].metadata.name} has more than one budget"
+    healthy = sum(map(is_available, budget.pods))
+    required = _required(budget, healthy, workloads)
+    allowed = 0 if required is None else healthy - required
+    if allowed > 0:
+        reason = f"it allows {allowed} to be unavailable, and {budget.lost} would have no running replacement"
+        return max(budget.lost - allowed, 0), reason
+    evicts_unready = budget.source.spec.unhealthy_pod_eviction_policy == "AlwaysAllow" or (required and allowed == 0)
+    count = sum(is_available(pod) or not evicts_unready for pod in budget.evicted)
+    if required is None:
+        return count, "maxUnavailable and percentages need pods of a scalable controller"
+    return count, f"it requires {required} available and has {healthy}"
+
+
+def _required(budget: _Budget, healthy: int, workloads: Mapping[WorkloadKey, Workload]) -> int | None:
+    """Return how many pods must stay available, or None if the disruption controller cannot compute it."""
+    spec = budget.source.spec
+    limit = spec.min_available if spec.max_unavailable is None else spec.max_unavailable
+    if limit is None:  # Older snapshots have only the status.
+        return healthy - budget.source.status.disruptions_allowed
+    if isinstance(spec.min_available, int):
+        return scaled(limit, 0)
+    expected = _expected(budget.pods, workloads)
+    amount = scaled(limit, expected)
+    if not expected:
+        return None
+    return amount if spec.max_unavailable is None else max(expected - amount, 0)
+
+
+def _expected(pods: Iterable[Pod], workloads: Mapping[WorkloadKey, Workload]) -> int:
+    """Return the total scale of the pods' controllers. A controller that is not in the input counts with its pods."""
+    counts: Counter[WorkloadKey] = Counter()
+    for pod in pods:
+        if (owner := controller_of(pod.metadata)) is None:
+            continue
+        if owner.kind in (DAEMON_SET, JOB):
+            return 0
+        namespace, revision = key_of(pod)[0], pod.metadata.labels.get("pod-template-hash")
+        deployment = (DEPLOYMENT, namespace, owner.name.removesuffix(f"-{revision}"))
+        counts[deployment if revision and deployment in workloads else (owner.kind, namespace, owner.name)] += 1
+    return sum(workloads[key].replicas if key in workloads else count for key, count in counts.items())

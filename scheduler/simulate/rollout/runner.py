@@ -1,0 +1,97 @@
+"""Advances all rollouts of a world between scheduling rounds, and reports how each ended."""
+
+from __future__ import annotations
+
+import copy
+from typing import TYPE_CHECKING, Any, Final
+
+from scheduler.simulate.findings import Finding, FindingKind
+from scheduler.simulate.rollout.daemon_set import DaemonSetRollout
+from scheduler.simulate.rollout.deployment import DeploymentRollout
+from scheduler.simulate.rollout.mirror import Mirror
+from scheduler.simulate.rollout.stateful_set import StatefulSetRollout
+from scheduler.simulate.workloads import DAEMON_SET, DEPLOYMENT, STATEFUL_SET
+from scheduler.simulate.world import key_of
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Container, Mapping
+
+    from scheduler.simulate.decisions import Decisions
+    from scheduler.simulate.rollout.base import Rollout
+    from scheduler.simulate.rollout.mirror import JournaledCluster
+    from scheduler.simulate.workloads import Workload
+    from scheduler.simulate.world import World
+
+_KINDS: Final[Mapping[str, Callable[[World, Workload], Rollout]]] = {
+    DEPLOYMENT: DeploymentRollout,
+    STATEFUL_SET: StatefulSetRollout,
+    DAEMON_SET: DaemonSetRollout,
+}
+
+
+class RolloutRunner:
+    """Runs rollouts on a copy of the world, so that both sides of a comparison can start from the original."""
+
+    def __init__(
+        self,
+        world: World,
+        cluster: JournaledCluster,
+        decisions: Decisions,
+        profiles: Container[str],
+        adopted: Callable[[Any], Any],
+    ) -> None:
+        immutable = {id(item): item for item in (*world.objects(), *world.workloads)}
+        self.world = copy.deepcopy(world, immutable)
+        self._known_findings = set(world.findings)
+        self._mirror = Mirror(self.world, cluster, adopted)
+        self._decisions = decisions
+        self._rollouts: list[Rollout] = []
+        for workload in world.rollouts.values():
+            name = adopted(workload.template).spec.scheduler_name
+            if name in profiles:
+                self._rollouts.append(_KINDS[workload.kind](self.world, workload))
+            else:
+                message = f"its rollout needs the scheduler {name}, which is not a kube-scheduler profile here"
+                self.world.findings.append(Finding(FindingKind.NOT_SIMULATED, workload.title, message))
+        self._active = self._rollouts
+
+    def step(self) -> bool:
+        """Advance the rollouts by one step. Return False if none can advance.
+
+        Idle rollouts are checked again only when the others stop, which may have freed room or preempted pods.
+        """
+        self._mirror.pull()
+        self._active = [*filter(self._advance, self._active)] or [*filter(self._advance, self._rollouts)]
+        return bool(self._active)
+
+    def findings(self) -> list[Finding]:
+        """Return the outcome of each rollout, and what admission found on the way."""
+        found = (finding for finding in self.world.findings if finding not in self._known_findings)
+        return [*found, *map(self._outcome, self._rollouts)]
+
+    def _advance(self, rollout: Rollout) -> bool:
+        changed = rollout.step()
+        while rollout.deleted:
+            self._decisions.forget(rollout.deleted.pop())
+        return changed
+
+    def _outcome(self, rollout: Rollout) -> Finding:
+        title, new = rollout.workload.title, rollout.new
+        if rollout.is_complete:
+            return Finding(FindingKind.NOTE, title, f"the rollout completes ({rollout.limits})")
+        kind, cause = self._cause(rollout)
+        state = f"{new.available} of {rollout.wanted} pods done, {len(rollout.old)} old left"
+        message = f"the rollout stops with {state} ({rollout.limits}): {cause}"
+        return Finding(kind, title, message, max(rollout.wanted - new.available, 1))
+
+    def _cause(self, rollout: Rollout) -> tuple[FindingKind, str]:
+        blocking = [*rollout.new.unavailable.values(), *rollout.old.unavailable.values()]
+        if rollout.rejection or not blocking:
+            return FindingKind.STUCK_ROLLOUT, f"a new pod is rejected: {rollout.rejection}"
+        pod = min(blocking, key=lambda each: not each.spec.node_name and key_of(each) not in self._decisions.last)
+        name, decision = pod.metadata.name, self._decisions.last.get(key_of(pod))
+        if pod.spec.scheduling_gates:
+            return FindingKind.NOT_SIMULATED, f"{name} has a scheduling gate"
+        if pod.spec.node_name or decision is None:
+            return FindingKind.STUCK_ROLLOUT, f"{name} is not ready"
+        return FindingKind.STUCK_ROLLOUT, f"{name} is pending: {decision.message}"

@@ -1,0 +1,264 @@
+"""Schedules all pending pods of an in-memory cluster with the production scheduling code."""
+
+from __future__ import annotations
+
+import asyncio
+import random
+from collections import Counter
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
+
+from msgspec.structs import replace
+
+from scheduler.api.objects import Pod
+from scheduler.assembly.build import assemble, connect
+from scheduler.assembly.errors import ManifestError
+from scheduler.assembly.extenders import without_binding
+from scheduler.client.kinds import PODS, UNFINISHED_PODS
+from scheduler.client.memory import MemoryWriter
+from scheduler.simulate.admission import admitted
+from scheduler.simulate.decisions import ERROR, UNSCHEDULABLE, Decisions, PodDecision, gated_pods, unlogged
+from scheduler.simulate.pending import with_reasons
+from scheduler.simulate.rollout.budgets import blocked_drains
+from scheduler.simulate.rollout.mirror import JournaledCluster
+from scheduler.simulate.rollout.ordered import HeldPods
+from scheduler.simulate.rollout.runner import RolloutRunner
+from scheduler.simulate.volume_controller import VolumeControllerStandIn
+from scheduler.simulate.world import World
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Mapping, Sequence
+
+    from scheduler.config.features import FeatureGates
+    from scheduler.config.types import KubeSchedulerConfiguration
+    from scheduler.cycle.algorithm import Decision
+    from scheduler.cycle.outcome import Failure
+    from scheduler.cycle.scheduler import DecisionHook, Scheduler
+    from scheduler.framework.handle import Factory
+    from scheduler.queue.entry import QueuedPod
+    from scheduler.simulate.findings import Finding
+    from scheduler.simulate.group_report import GroupReport
+
+_BEGIN: Final = 1_767_225_600.0
+_TICK: Final = 1e-6
+_PATIENCE: Final = 0.2
+"""Seconds that pods may wait at Permit once nothing is left to schedule: from then on nothing can help them."""
+_TURNS: Final = 10
+_MOST_ATTEMPTS: Final = 20
+"""Attempts for a pod, on average, after which pods that keep waking each other are left as they are."""
+
+
+class _Clock:
+    """Time that passes by being asked for, so that a simulation comes out the same however long it takes."""
+
+    def __init__(self) -> None:
+        self.time = _BEGIN
+
+    def __call__(self) -> float:
+        self.time += _TICK
+        return self.time
+
+
+class Attempt(NamedTuple):
+    """The last attempt at a pod: the decision as far as there is one, and the node, "" if it got none."""
+
+    uid: str
+    decision: Decision | None
+    node: str
+
+
+class Simulation:
+    """A scheduler on an in-memory cluster.
+
+    With `takes_all`, the first profile schedules every pending pod regardless of its scheduler name; otherwise only
+    pods of the configured profiles are scheduled. `details` records each node's verdict and each plugin's score, and
+    computes suggestions for unschedulable pods. `observe` is called for every attempt before the state changes, with
+    per-plugin scores if `scores` requests them. `world` is the World that `objects` came from: it supplies rollouts,
+    drains and the order of StatefulSet pods, and is not modified.
+
+    Raises AdmissionError for pods that an API server would reject, and ConfigError for invalid profiles.
+    """
+
+    def __init__(
+        self,
+        objects: Iterable[Any],
+        config: KubeSchedulerConfiguration,
+        *,
+        registry: Mapping[str, Factory],
+        gates: FeatureGates,
+        source: str = "",
+        takes_all: bool = False,
+        details: bool = False,
+        scores: bool = False,
+        seed: int | None = None,
+        checked: Callable[..., None] | None = None,
+        observe: DecisionHook | None = None,
+        world: World | None = None,
+    ) -> None:
+        self._decisions = Decisions(details=details)
+        self._details = details
+        self._observe = observe
+        self._attempt: Attempt | None = None
+        self._clock = _Clock()
+        self._bound = -1
+        self._longest_backoff = config.pod_max_backoff_seconds
+        self.cluster = JournaledCluster()
+        self.findings: list[Finding] = []
+        """The findings of `run`, in addition to the world's."""
+        self._world = world or World(())
+        self._held = HeldPods(self._world, self.cluster)
+        self.volcano: GroupReport | None = None
+        """The outcome of the Volcano profile after `run`, if there is one."""
+        self.scheduler = self._assemble(
+            without_binding(config),
+            registry=registry,
+            gates=gates,
+            writer=MemoryWriter(self.cluster),
+            source=source,
+            random_source=random.Random(seed),
+            details=details or scores,
+            decided=self._decided,
+            checked=checked,
+            clock=self._clock,
+            hostname="simulation",
+        )
+        self._profile = next(iter(self.scheduler.profiles)) if takes_all else None
+        for item in map(self.adopted, admitted(objects)):
+            is_ours = isinstance(item, Pod) and item.spec.scheduler_name in self.scheduler.profiles
+            if not (is_ours and self._held.hold(item)):
+                self.cluster.put(item)
+        VolumeControllerStandIn(self.cluster)
+        connect(self.scheduler, self.cluster).errors.raise_as = ManifestError
+        if self._held:
+            self.cluster.informer(PODS).add_handler(self._held.pod_changed)
+
+    @property
+    def foreign(self) -> Counter[str]:
+        """How many pending pods are left alone since they ask for another scheduler, by its name."""
+        unfinished = filter(UNFINISHED_PODS.matches, self.cluster.list(PODS))
+        names = (pod.spec.scheduler_name for pod in unfinished if not pod.spec.node_name)
+        return Counter(name for name in names if name not in self.scheduler.profiles)
+
+    async def run(self, progress: Callable[[int, int], None] = lambda _done, _all: None) -> Sequence[PodDecision]:
+        """Schedule until no more pods can be placed, and return the last decision on each pod, in decision order.
+
+        `progress` receives the number of decided pods and the total. Raises ManifestError for an unreadable object,
+        and AdmissionError if a rollout's template is invalid.
+        """
+        self.cluster.sync()
+        rollouts = None
+        if self._world.rollouts:
+            rollouts = RolloutRunner(self._world, self.cluster, self._decisions, self.scheduler.profiles, self.adopted)
+        with unlogged():
+            try:
+                await self._schedule(progress)
+                while rollouts is not None and rollouts.step():
+                    await self._schedule(progress)
+            finally:
+                for extender in self.scheduler.extenders:
+                    extender.close()
+        self.findings = [*self._held.findings(), *(rollouts.findings() if rollouts else ())]
+        if self._world.evicted:
+            self.findings += blocked_drains(self._world, self.cluster.list(PODS))
+        last = self._decisions.last
+        decisions = [*map(self._settled, last.items()), *gated_pods(self.scheduler.queue, leaving_out=last)]
+        return with_reasons(self.scheduler, decisions) if self._details else decisions
+
+    def _assemble(self, config: KubeSchedulerConfiguration, **options: Any) -> Scheduler:
+        return assemble(config, **options)
+
+    def _decided(self, entry: QueuedPod, decision: Decision | None, failure: Failure | None, node: str) -> None:
+        self._decisions.add(entry, decision, failure, node)
+        self._attempt = Attempt(entry.pod.uid, decision, node if failure is None else "")
+        if self._observe is not None:
+            self._observe(entry, decision, failure, node)
+
+    async def attempt(self, pod: Pod) -> Attempt:
+        """Have one more pod scheduled, once; how its attempt came out. What others it wakes is scheduled as well.
+
+        `run` must have been called before. Raises ValueError if no profile takes the pod.
+        """
+        stored = self.cluster.put(self.adopted(pod))
+        if stored.spec.scheduler_name not in self.scheduler.profiles:
+            raise ValueError(f"no profile of the configuration is for pods of {stored.spec.scheduler_name}")
+        while (attempt := self._attempt_at(stored.metadata.uid)) is None:
+            if not self.scheduler.schedule_next():
+                raise ValueError("a PreEnqueue plugin or a scheduling gate holds the pod back")
+            await self._bound_if_possible()
+        return attempt
+
+    def _attempt_at(self, uid: str) -> Attempt | None:
+        last = self._attempt
+        return last if last is not None and last.uid == uid else None
+
+    async def _schedule(self, progress: Callable[[int, int], None]) -> None:
+        scheduler = self.scheduler
+        total = len(scheduler.unscheduled) + len(self._held)
+        most = self._decisions.attempts + _MOST_ATTEMPTS * (total + 1)
+        while self._decisions.attempts < most:
+            if scheduler.schedule_next():
+                await self._bound_if_possible()
+                await scheduler.evicted()
+                decided = len(self._decisions.last)
+                progress(decided, max(decided, total))
+            elif scheduler.binding:
+                if not await self._waited():
+                    break
+            elif not self._backoff_over():
+                break
+
+    async def _bound_if_possible(self) -> None:
+        """Let the binding cycle come to its end, which takes some turns of the loop, unless it waits at Permit."""
+        for _ in range(_TURNS):
+            if not self.scheduler.binding:
+                return
+            await asyncio.sleep(0)
+
+    async def _waited(self) -> bool:
+        """Reject the pods waiting at Permit, since no pod is left to schedule that could release them.
+
+        Return False if this was done before and nothing was bound since, because the outcome would repeat.
+        """
+        scheduler = self.scheduler
+        await scheduler.settle(within=_PATIENCE)
+        if scheduler.queue.ready or not scheduler.binding:
+            return True
+        for waiting in scheduler.waiting:
+            for plugin in waiting.pending_plugins[:1]:
+                waiting.reject(plugin, "still waiting when nothing was left to schedule")
+        await scheduler.settle(within=_PATIENCE)
+        bound = sum(1 for pod in self.cluster.list(PODS) if pod.spec.node_name)
+        before, self._bound = self._bound, bound
+        return bound != before
+
+    def _backoff_over(self) -> bool:
+        """Let the pods be tried again that something may have helped; whether there are any."""
+        queue = self.scheduler.queue
+        if not any(entry.rejectors for entry in queue.pending()["backoff"]):
+            return False
+        self._clock.time += self._longest_backoff + 1
+        queue.flush_backoff()
+        return True
+
+    def adopted(self, item: Any) -> Any:
+        """The object as it is scheduled here: a pod of the first profile, where that takes all."""
+        if self._profile is None or not isinstance(item, Pod) or item.spec.node_name:
+            return item
+        spec = replace(item.spec, scheduler_name=self._profile)
+        return replace(item, spec=spec)
+
+    def _settled(self, item: tuple[tuple[str, str], PodDecision]) -> PodDecision:
+        """Return a decision with its final outcome: a pod can be rejected at Permit after its node was selected."""
+        name, decision = item
+        pod = self.cluster.get(PODS, *name)
+        if decision.node is None or pod is None or pod.spec.node_name:
+            return decision
+        entry = self.scheduler.queue.get(*name)
+        message = entry.last_message if entry is not None else "the pod was not bound"
+        status = UNSCHEDULABLE if entry is not None and entry.rejectors else ERROR
+        detail = replace(
+            decision.record,
+            reason="Unschedulable" if status == UNSCHEDULABLE else "SchedulerError",
+            message=message,
+            unschedulable_plugins=tuple(sorted(entry.unschedulable_plugins)) if entry is not None else (),
+        )
+        return replace(decision, node=None, status=status, message=message, record=detail)

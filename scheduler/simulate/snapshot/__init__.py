@@ -1,0 +1,1 @@
+"""Saves the scheduling-related fields of a cluster to one portable file."""

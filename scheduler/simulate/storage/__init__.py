@@ -1,0 +1,1 @@
+"""Models the controllers and drivers that create, bind and delete storage."""

@@ -1,0 +1,69 @@
+"""Declares, checks and trims the Volcano objects of a simulation's input."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+from scheduler.api.decode import DecodeError
+from scheduler.api.kinds import Kind
+from scheduler.assembly.errors import ManifestError
+from scheduler.simulate.snapshot.trimming import Trimmer
+from scheduler.simulate.volcano.job_objects import job_claims, task_pods
+from scheduler.simulate.volcano.job_spec import read_job
+from scheduler.simulate.world import key_of
+from scheduler.volcano.kinds import JOBS, WATCHES
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from scheduler.api.meta import Model
+    from scheduler.simulate.inputs.manifests import Manifests
+
+_BY_TYPE: Final = {kind.resource.type: kind for kind in WATCHES if kind.custom}
+
+
+def with_volcano_kinds(declared: Sequence[Kind[Any]]) -> list[Kind[Any]]:
+    """Add Volcano's kinds. They are optional, so that Jobs can be tried on a cluster without Volcano."""
+    known = {kind.key for kind in declared}
+    missing = (kind.resource for kind in _BY_TYPE.values() if kind.key not in known)
+    added = (
+        Kind(each.api_version, each.kind, each.plural, namespaced=each.namespaced, optional=True) for each in missing
+    )
+    return [*declared, *added]
+
+
+def check_objects(manifests: Manifests, scheduler_name: str) -> None:
+    """Validate the Volcano objects, and add a note on Jobs of other schedulers. Raises ManifestError."""
+    for item in manifests.objects:
+        kind = _BY_TYPE.get(type(item))
+        title = f"Job {'/'.join(key_of(item))}: " if kind is JOBS else ""
+        try:
+            if kind is JOBS:
+                if (name := _check_job(item)) != scheduler_name:
+                    manifests.notes.append(f"Skipped {title}it names the scheduler {name}, not {scheduler_name}.")
+            elif kind is not None:
+                kind.read(item)
+        except DecodeError as exc:
+            raise ManifestError(f"{manifests.place_of(item) or 'cluster'}: {title}{exc}") from exc
+
+
+def _check_job(stored: Model) -> str:
+    """Build a Job's claims and one pod per task, and return its scheduler name. Raises DecodeError."""
+    job = read_job(stored)
+    list(job_claims(job))
+    for task in job.spec.tasks:
+        next(task_pods(job, task, ""), None)
+    return job.spec.scheduler_name
+
+
+def trim_objects(objects: Iterable[Model], keep_whole: Sequence[Kind[Any]]) -> list[Model]:
+    """Reduce Volcano objects to the fields that scheduling reads, so that a snapshot has no commands or secrets."""
+    trimmer, whole = Trimmer(), {kind.key for kind in keep_whole}
+
+    def trim(item: Model) -> Model:
+        kind = _BY_TYPE.get(type(item))
+        if kind is None or kind.key in whole:
+            return item
+        return kind.stored(trimmer.value(read_job(item) if kind is JOBS else kind.read(item)))
+
+    return [trim(item) for item in objects]

@@ -1,0 +1,122 @@
+"""A Volcano Job, with the defaults and validation of Volcano's admission webhooks."""
+
+from __future__ import annotations
+
+from graphlib import CycleError, TopologicalSorter
+from typing import Annotated, Any, Final, TypeAlias
+
+import msgspec
+from msgspec import field
+from msgspec.structs import replace
+
+from scheduler.api.decode import DecodeError, decode_as
+from scheduler.api.kinds import manifest_of
+from scheduler.api.meta import Model, ObjectMeta
+from scheduler.api.objects import PersistentVolumeClaimSpec, Pod
+from scheduler.api.volcano import DEFAULT_QUEUE
+
+_Count: TypeAlias = Annotated[int, msgspec.Meta(ge=0, le=150_000)]  # the most pods that Kubernetes supports
+_ACTIVE: Final = ("", "Pending", "Running", "Restarting")
+
+
+class DependsOn(Model, frozen=True, kw_only=True):
+    """The tasks that must run first: all of them, or one if `iteration` is "any"."""
+
+    name: tuple[str, ...] = ()
+    iteration: str = ""
+
+
+class TaskSpec(Model, frozen=True, kw_only=True):
+    """The replicas of one pod template."""
+
+    name: str = ""
+    replicas: _Count = 0
+    min_available: _Count | None = None
+    template: Pod = field(default_factory=Pod)
+    depends_on: DependsOn = field(default_factory=DependsOn)
+    partition_policy: dict[str, Any] | None = None
+
+    @property
+    def minimum(self) -> int:
+        """The number of replicas that the task needs."""
+        return self.replicas if self.min_available is None else self.min_available
+
+
+class JobVolume(Model, frozen=True, kw_only=True):
+    """A claim that all pods mount: an existing one, or one that the controller creates."""
+
+    volume_claim_name: str = ""
+    volume_claim: PersistentVolumeClaimSpec | None = None
+
+
+class JobSpec(Model, frozen=True, kw_only=True):
+    """The fields that determine a Job's group and pods."""
+
+    scheduler_name: str = ""
+    min_available: _Count = 0
+    queue: str = ""
+    priority_class_name: str = ""
+    tasks: tuple[TaskSpec, ...] = ()
+    volumes: tuple[JobVolume, ...] = ()
+    network_topology: dict[str, Any] | None = None
+
+
+class _State(Model, frozen=True, kw_only=True):
+    phase: str = ""
+
+
+class _Status(Model, frozen=True, kw_only=True):
+    state: _State = field(default_factory=_State)
+
+
+class Job(Model, frozen=True, kw_only=True):
+    """A batch.volcano.sh/v1alpha1 Job."""
+
+    metadata: ObjectMeta = field(default_factory=ObjectMeta)
+    spec: JobSpec = field(default_factory=JobSpec)
+    status: _Status = field(default_factory=_Status)
+
+    @property
+    def active(self) -> bool:
+        """Whether the controller still creates pods for the Job."""
+        return self.status.state.phase in _ACTIVE
+
+
+def read_job(stored: Model) -> Job:
+    """Decode a stored Job, apply the defaults and validate it. Raises DecodeError."""
+    job = decode_as(Job, manifest_of(stored))
+    tasks = tuple(replace(task, name=task.name or f"default{index}") for index, task in enumerate(job.spec.tasks))
+    spec = replace(
+        job.spec,
+        tasks=tasks,
+        scheduler_name=job.spec.scheduler_name or "volcano",
+        queue=job.spec.queue or DEFAULT_QUEUE,
+        min_available=job.spec.min_available or sum(task.minimum for task in tasks),
+    )
+    _validate_tasks(tasks)
+    if spec.min_available > sum(task.replicas for task in tasks):
+        raise DecodeError("greater than the total replicas of the tasks", "spec.minAvailable")
+    for index, volume in enumerate(spec.volumes):
+        if not volume.volume_claim_name and volume.volume_claim is None:
+            raise DecodeError("needs volumeClaimName or volumeClaim", f"spec.volumes[{index}]")
+    return replace(job, spec=spec)
+
+
+def _validate_tasks(tasks: tuple[TaskSpec, ...]) -> None:
+    if not tasks:
+        raise DecodeError("a Job needs at least one task", "spec.tasks")
+    names = [task.name for task in tasks]
+    for index, task in enumerate(tasks):
+        path = f"spec.tasks[{index}]"
+        if task.name in names[:index]:
+            raise DecodeError(f"duplicate task name {task.name}", f"{path}.name")
+        if task.minimum > task.replicas:
+            raise DecodeError("greater than replicas", f"{path}.minAvailable")
+        if not task.template.spec.containers:
+            raise DecodeError("a pod needs at least one container", f"{path}.template.spec.containers")
+        if unknown := [name for name in task.depends_on.name if name not in names]:
+            raise DecodeError(f"there is no task {unknown[0]}", f"{path}.dependsOn")
+    try:
+        TopologicalSorter({task.name: task.depends_on.name for task in tasks}).prepare()
+    except CycleError as exc:
+        raise DecodeError(f"dependsOn has a cycle: {', '.join(exc.args[1])}", "spec.tasks") from exc

@@ -1,0 +1,196 @@
+"""Runs a Volcano profile beside the ordinary profiles until the cluster stops changing."""
+
+from __future__ import annotations
+
+import math
+import time
+from typing import TYPE_CHECKING, Any, Final
+
+from msgspec.structs import replace
+
+from scheduler.api.conditions import is_terminal, is_terminating
+from scheduler.api.objects import Pod
+from scheduler.api.times import format_time
+from scheduler.assembly.build import assemble
+from scheduler.assembly.errors import ManifestError
+from scheduler.client.kinds import PODS, resource_for_kind
+from scheduler.simulate.admission import admitted
+from scheduler.simulate.decisions import EVICTED
+from scheduler.simulate.group_report import EvictedPod, GroupReport
+from scheduler.simulate.simulation import Simulation
+from scheduler.simulate.volcano import report
+from scheduler.simulate.volcano.job_controller import JobController
+from scheduler.simulate.volcano.objects import (
+    apply_namespace_queues,
+    group_bare_pods,
+    objects_of,
+    open_queues,
+    to_stored,
+    with_identity,
+)
+from scheduler.simulate.world import World, key_of
+from scheduler.volcano.explain.explainer import GroupExplainer
+from scheduler.volcano.kinds import POD_GROUPS, QUEUES
+from scheduler.volcano.model.result import SessionResult
+from scheduler.volcano.model.task import job_key
+from scheduler.volcano.runner import VolcanoRunner
+
+if TYPE_CHECKING:
+    from collections import Counter
+    from collections.abc import Callable, Iterable, Iterator, Sequence
+
+    from scheduler.config.types import KubeSchedulerConfiguration
+    from scheduler.config.volcano.types import VolcanoConf
+    from scheduler.cycle.scheduler import Scheduler
+    from scheduler.simulate.decisions import PodDecision
+    from scheduler.simulate.workloads import Workload
+    from scheduler.simulate.world import Key
+
+_MAX_IDLE_SESSIONS: Final = 10
+"""The number of consecutive sessions that may only change phases or retry failed binds."""
+
+
+class VolcanoSimulation(Simulation):
+    """A simulation in which pods of the scheduler `name` follow `conf`. `options` are those of `Simulation`.
+
+    Bound members start at once. Evicted pods vanish at once and are not recreated, so the simulation always ends.
+    """
+
+    runner: VolcanoRunner
+
+    def __init__(
+        self,
+        objects: Iterable[Any],
+        config: KubeSchedulerConfiguration,
+        *,
+        conf: VolcanoConf,
+        name: str,
+        workloads: Iterable[Workload] = (),
+        **options: Any,
+    ) -> None:
+        self._conf, self._name = conf, name
+        self._created = format_time(time.time())
+        world = World(admitted(objects), workloads)
+        self._identify(world, world.pods.values())
+        open_queues(world)
+        self.jobs = JobController(world, name, self._created)
+        group_bare_pods(world, name)
+        apply_namespace_queues(world)
+        for kind in (QUEUES, POD_GROUPS):
+            self._identify(world, objects_of(world, kind).values())
+        self._members: list[Key] = [key for key, pod in world.pods.items() if self._is_ours(pod)]
+        self._evictions: dict[str, EvictedPod] = {}
+        self._last = SessionResult()
+        self._top_scores: dict[str, dict[str, dict[str, float]]] = {}
+        super().__init__(world.objects(), config, **options)
+
+    @property
+    def foreign(self) -> Counter[str]:
+        """The number of pending pods that no profile schedules, by scheduler name."""
+        found = super().foreign
+        del found[self._name]
+        return found
+
+    def adopted(self, item: Any) -> Any:
+        """Keep the pods of the Volcano profile out of the ordinary profile that takes all others."""
+        return item if isinstance(item, Pod) and item.spec.scheduler_name == self._name else super().adopted(item)
+
+    async def run(self, progress: Callable[[int, int], None] = lambda _done, _all: None) -> Sequence[PodDecision]:
+        """Return the decisions of the ordinary profiles, then those of the Volcano profile, and set `volcano`."""
+        ordinary = await super().run(progress)
+        self.findings += self.jobs.findings
+        uncreated = list(self.jobs.uncreated(self.cluster))
+        pods = [pod for pod in self.cluster.list(PODS) if not (is_terminal(pod) or is_terminating(pod))]
+        self.volcano = GroupReport(
+            groups=report.group_outcomes(self._last, [*pods, *(pod for pod, _ in uncreated)]),
+            queues=GroupExplainer(self.scheduler, self.runner).queues().queues,
+            evictions=tuple(self._evictions.values()),
+            scores=self._top_scores,
+        )
+        return [*ordinary, *self._member_decisions(), *report.uncreated_decisions(uncreated, self._last)]
+
+    def _assemble(self, config: KubeSchedulerConfiguration, **options: Any) -> Scheduler:
+        scheduler = assemble(config, volcano=self._conf, volcano_name=self._name, volcano_clock=self._clock, **options)
+        assert isinstance(scheduler.groups, VolcanoRunner)
+        self.runner = scheduler.groups
+        self.runner.engine.keep_scores = self._details
+        return scheduler
+
+    def _identify(self, world: World, items: Iterable[Any]) -> None:
+        for item in list(items):
+            world.put(with_identity(item, self._created))
+
+    def _is_ours(self, pod: Pod) -> bool:
+        """Return whether the Volcano profile has to place the pod."""
+        unplaced = not (pod.spec.node_name or is_terminal(pod) or is_terminating(pod))
+        return unplaced and pod.spec.scheduler_name == self._name
+
+    async def _schedule(self, progress: Callable[[int, int], None]) -> None:
+        await super()._schedule(progress)
+        while await self._run_sessions():
+            await super()._schedule(progress)
+
+    async def _run_sessions(self) -> bool:
+        """Run sessions until one changes nothing. Return whether any pod was created, started or evicted."""
+        any_change, idle = self._update_pods(), 0
+        while idle < _MAX_IDLE_SESSIONS:
+            self._last = await self.runner.step()
+            await self.scheduler.settle()
+            if self._last.errors:
+                raise ManifestError(f"a Volcano session failed: {self._last.errors[0]}")
+            self._top_scores |= {key: bind.top for key, bind in self._last.binds.items() if bind.top}
+            phases_changed = self._write_status()
+            retrying = self.runner.retries.next_due < math.inf
+            if retrying:
+                self._clock.time = max(self._clock.time, self.runner.retries.next_due) + self._longest_backoff
+            if self._record_evictions() | self._update_pods():
+                any_change, idle = True, 0
+            elif phases_changed or retrying:
+                idle += 1
+            else:
+                break
+        return any_change
+
+    def _write_status(self) -> bool:
+        """Store the phases and nominations, which the next session reads. Return whether a phase changed."""
+        changed = False
+        for job in self._last.jobs.values():
+            meta = job.group.metadata
+            group = POD_GROUPS.read(self.cluster.get(resource_for_kind(POD_GROUPS), meta.namespace, meta.name))
+            if group.status.phase != job.phase:
+                self.cluster.put(to_stored(POD_GROUPS, replace(group, status=replace(group.status, phase=job.phase))))
+                changed = True
+            for task in job.waiting:
+                if node := task.nominated_node:
+                    self.cluster.patch_pod_status(meta.namespace, task.pod.name, task.pod.uid, nominated_node_name=node)
+        return changed
+
+    def _record_evictions(self) -> bool:
+        before = len(self._evictions)
+        for key, victim in self._last.evictions.items():
+            if self.cluster.get(PODS, victim.pod.namespace, victim.pod.name) is None:
+                self._evictions[key] = EvictedPod(key, victim.pod.node_name, victim.job, victim.reason)
+        return len(self._evictions) > before
+
+    def _update_pods(self) -> bool:
+        """Start bound members and create the pods of Jobs. Return whether there were any."""
+        bound = [pod for pod in self.cluster.list(PODS) if pod.spec.node_name and pod.status.phase in ("", "Pending")]
+        starting = list(filter(job_key, bound))
+        for pod in starting:
+            self.cluster.put(replace(pod, status=replace(pod.status, phase="Running")))
+        return self.create_job_pods() or bool(starting)
+
+    def create_job_pods(self, *, before_enqueue: bool = False) -> bool:
+        """Create the pods that the Job controller releases. Return whether there were any."""
+        created = self.jobs.release(self.cluster, before_enqueue=before_enqueue)
+        for pod in created:
+            self.cluster.put(self.adopted(pod))
+        self._members += map(key_of, filter(self._is_ours, created))
+        return bool(created)
+
+    def _member_decisions(self) -> Iterator[PodDecision]:
+        pods = {"/".join(key): self.cluster.get(PODS, *key) for key in self._members}
+        yield from report.pod_decisions(filter(None, pods.values()), self._last, self.runner.retries.reason)
+        for key, pod in pods.items():
+            if pod is None:
+                yield report.decision(key, EVICTED, "placed and then evicted")

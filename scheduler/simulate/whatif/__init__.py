@@ -1,0 +1,1 @@
+"""What-if changes, applied to a cluster's objects before scheduling."""

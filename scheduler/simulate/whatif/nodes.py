@@ -1,0 +1,249 @@
+"""What-if changes that add, remove, cordon, drain or untaint nodes, or reschedule their pods."""
+
+from __future__ import annotations
+
+from fnmatch import fnmatchcase
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+from msgspec.structs import replace
+
+from scheduler.api.objects import CSINode, Node, NodeStatus, Pod, Taint, VolumeAttachment
+from scheduler.api.pinning import pin_of, pinned_to
+from scheduler.api.topology_labels import HOSTNAME_LABEL
+from scheduler.simulate.admission.create import create, try_create
+from scheduler.simulate.controllers.daemon_set import DaemonSetController, target_node
+from scheduler.simulate.controllers.ownership import Ownership
+from scheduler.simulate.controllers.reconcile import reconcile
+from scheduler.simulate.limits import MAX_ADDED_NODES, MAX_CREATED_PODS, over_limit
+from scheduler.simulate.storage.ephemeral import delete_pod
+from scheduler.simulate.storage.nodes import add_node_storage
+from scheduler.simulate.whatif.pods import belongs_to_node, pods_by_node, take_off
+from scheduler.simulate.whatif.selection import matches
+from scheduler.simulate.world import ChangeError, find_nodes
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from scheduler.simulate.world import World
+
+UNSCHEDULABLE: Final = "node.kubernetes.io/unschedulable"
+_CONDITION_TAINTS: Final = "node.kubernetes.io/"
+_AUTOSCALER_TAINTS: Final = ("ToBeDeletedByClusterAutoscaler", "DeletionCandidateOfClusterAutoscaler")
+
+
+class AddNodes(msgspec.Struct, frozen=True):
+    """So many nodes like one that there is, with the pods of its DaemonSets and its static pods on them.
+
+    They come empty otherwise: not cordoned, without taints about their condition, and with no image on them.
+    """
+
+    count: int
+    like: str
+
+    def apply(self, world: World) -> str:
+        """Make the nodes, behind those that there are."""
+        if self.count < 1:
+            raise ChangeError(f"{self.count} nodes can't be added")
+        node = _one(world, self.like)
+        own = [pod for pod in pods_by_node(world).get(node.metadata.name, ()) if belongs_to_node(pod)]
+        pods = world.index(Ownership).created + self.count * len(own)
+        problem = over_limit(world.added_nodes + self.count, MAX_ADDED_NODES, "added nodes")
+        if problem := problem or over_limit(pods, MAX_CREATED_PODS, "new pods in total"):
+            raise ChangeError(problem)
+        world.added_nodes += self.count
+        stem = f"{node.metadata.name}-new"
+        added = [_fresh(node, world.free_name(Node, "", stem), world.uid()) for _ in range(self.count)]
+        for each in added:
+            world.put(each)
+        add_node_storage(world, node, added)
+        own = [pod for pod in own if _copy_to_nodes(world, pod, added)]
+        reconcile(world)
+        # Daemon pods reach a new node before the pods that wait for it.
+        for pod in [pod for pod in world.pods.values() if not pod.spec.node_name and not belongs_to_node(pod)]:
+            world.put_last(pod)
+        kept = f" with {len(own)} daemon or static pod{_s(len(own))} each" if own else ""
+        return f"added {self.count} node{_s(self.count)} like {node.metadata.name}{kept}"
+
+
+class Cordon(msgspec.Struct, frozen=True):
+    """Nodes that take no more pods."""
+
+    nodes: str
+
+    def apply(self, world: World) -> str:
+        """Mark the nodes as kubectl and the node controller do."""
+        found = find_nodes(world, self.nodes)
+        for node in found:
+            world.put(_cordoned(node))
+        return f"cordoned {_named(found)}"
+
+
+class Uncordon(msgspec.Struct, frozen=True):
+    """Nodes that take pods again."""
+
+    nodes: str
+
+    def apply(self, world: World) -> str:
+        """Take the marks away."""
+        found = find_nodes(world, self.nodes)
+        for node in found:
+            taints = tuple(taint for taint in node.spec.taints if taint.key != UNSCHEDULABLE)
+            world.put(replace(node, spec=replace(node.spec, unschedulable=False, taints=taints)))
+        return f"uncordoned {_named(found)}"
+
+
+class Drain(msgspec.Struct, frozen=True):
+    """Nodes that are cordoned and lose their pods, but for daemon and static ones."""
+
+    nodes: str
+
+    def apply(self, world: World) -> str:
+        """Make the pods pending again."""
+        found = find_nodes(world, self.nodes)
+        there = pods_by_node(world)
+        leaving = [p for node in found for p in there.get(node.metadata.name, ()) if not belongs_to_node(p)]
+        for node in found:
+            world.put(_cordoned(node))
+        count = take_off(world, leaving)
+        world.evicted += leaving
+        reconcile(world)
+        return f"drained {_named(found)}: {count} pod{_s(count)} to reschedule"
+
+
+class WithoutNode(msgspec.Struct, frozen=True):
+    """Nodes that are gone, with their daemon and static pods; the other pods become pending again."""
+
+    nodes: str
+
+    def apply(self, world: World) -> str:
+        """Remove the nodes and what belongs to them."""
+        found = find_nodes(world, self.nodes)
+        there = pods_by_node(world)
+        gone = {node.metadata.name for node in found}
+        pods = [pod for name in gone for pod in there.get(name, ())]
+        for pod in [pod for pod in world.pods.values() if belongs_to_node(pod) and target_node(pod) in gone]:
+            delete_pod(world, pod)
+        order = {key: place for place, key in enumerate(world.pods)}
+        leaving = [pod for pod in pods if not belongs_to_node(pod)]
+        leaving.sort(key=lambda pod: order[pod.metadata.namespace or "default", pod.metadata.name])
+        count = take_off(world, leaving)
+        for node in found:
+            world.drop(node)
+            if (csi := world.of(CSINode).get(("", node.metadata.name))) is not None:
+                world.drop(csi)
+        for attachment in [a for a in world.of(VolumeAttachment).values() if a.spec.node_name in gone]:
+            world.drop(attachment)
+        reconcile(world)
+        return f"without {_named(found)}: {count} pod{_s(count)} to reschedule"
+
+
+class RemoveTaint(msgspec.Struct, frozen=True):
+    """A taint of nodes, by key and, unless it is "", effect; the nodes by name, glob or label selector."""
+
+    nodes: str
+    key: str
+    effect: str = ""
+
+    def apply(self, world: World) -> str:
+        """Remove it from each of the nodes that has it."""
+        found = matches(world, self.nodes)
+        tainted = [node for node in found if any(map(self._is_it, node.spec.taints))]
+        shown = f"{self.key}:{self.effect}" if self.effect else self.key
+        if not tainted:
+            keys = sorted({taint.key for node in found for taint in node.spec.taints})
+            there = f"; their taints are {', '.join(keys)}" if keys else "; they have no taints"
+            raise ChangeError(
+                f"none of the {len(found)} node{_s(len(found))} {self.nodes!r} has a taint {shown}{there}"
+            )
+        for node in tainted:
+            taints = tuple(taint for taint in node.spec.taints if not self._is_it(taint))
+            world.put(replace(node, spec=replace(node.spec, taints=taints)))
+        reconcile(world)
+        return f"removed the taint {shown} from {_named(tainted)}"
+
+    def _is_it(self, taint: Taint) -> bool:
+        return taint.key == self.key and self.effect in ("", taint.effect)
+
+
+class Reschedule(msgspec.Struct, frozen=True):
+    """Makes the running pods that match a namespace/name glob pending again."""
+
+    pods: str = "*"
+
+    def apply(self, world: World) -> str:
+        """Take the pods off their nodes, in the order of their coming."""
+        pattern = self.pods if "/" in self.pods or self.pods == "*" else f"{self.pods}/*"
+        running = [pod for pods in pods_by_node(world).values() for pod in pods if not belongs_to_node(pod)]
+        chosen = {id(p) for p in running if fnmatchcase(f"{p.metadata.namespace}/{p.metadata.name}", pattern)}
+        if not chosen:
+            raise ChangeError(f"no running pod matches {pattern!r}, which stands for namespace/name")
+        count = take_off(world, [pod for pod in world.pods.values() if id(pod) in chosen])
+        reconcile(world)
+        return f"{count} running pod{_s(count)} to reschedule"
+
+
+def _one(world: World, name: str) -> Node:
+    found = find_nodes(world, name)
+    if len(found) > 1:
+        raise ChangeError(f"{name!r} matches {len(found)} nodes; name one for the new ones to be like")
+    return found[0]
+
+
+def _fresh(like: Node, name: str, uid: str) -> Node:
+    before = like.metadata.name
+    # Whatever label repeats the name (the hostname does) repeats the new one.
+    labels = {key: name if value == before else value for key, value in like.metadata.labels.items()}
+    if HOSTNAME_LABEL in labels:
+        labels[HOSTNAME_LABEL] = name
+    metadata = replace(like.metadata, name=name, uid=uid, labels=labels, creation_timestamp=None)
+    taints = tuple(taint for taint in like.spec.taints if not _of_condition(taint))
+    status = NodeStatus(
+        capacity=like.status.capacity,
+        allocatable=like.status.allocatable,
+        declared_features=like.status.declared_features,
+    )
+    return Node(metadata=metadata, spec=replace(like.spec, unschedulable=False, taints=taints), status=status)
+
+
+def _of_condition(taint: Taint) -> bool:
+    """Return whether the taint reflects one node's current state rather than its type."""
+    return taint.key.startswith(_CONDITION_TAINTS) or taint.key in _AUTOSCALER_TAINTS
+
+
+def _copy_to_nodes(world: World, pod: Pod, nodes: list[Node]) -> bool:
+    """Run a copy of a daemon or static pod on each eligible node, and return whether there is one."""
+    ownership = world.index(Ownership)
+    if (workload := ownership.workload_of(pod)) is not None:
+        controller = DaemonSetController(world, workload)
+        if not (controller.replaces_pods and controller.is_current(pod)):
+            return False
+        nodes = [node for node in nodes if controller.is_eligible(node)]
+    for node in nodes:
+        (try_create if workload else create)(world, _moved(pod, node.metadata.name, world), strict=False)
+    ownership.created += len(nodes)
+    return bool(nodes)
+
+
+def _moved(pod: Pod, node: str, world: World) -> Pod:
+    if pin_of(pod.spec.affinity):
+        pod = pinned_to(pod, node)
+    metadata = replace(pod.metadata, uid=world.uid(), deletion_timestamp=None)
+    metadata = replace(metadata, name=world.free_name(Pod, metadata.namespace or "default", metadata.name))
+    return replace(pod, metadata=metadata, spec=replace(pod.spec, node_name=node))
+
+
+def _cordoned(node: Node) -> Node:
+    taints = node.spec.taints
+    if all(taint.key != UNSCHEDULABLE for taint in taints):
+        taints = (*taints, Taint(key=UNSCHEDULABLE, effect="NoSchedule"))
+    return replace(node, spec=replace(node.spec, unschedulable=True, taints=taints))
+
+
+def _named(nodes: Iterable[Node]) -> str:
+    names = [node.metadata.name for node in nodes]
+    return ", ".join(names) if len(names) <= 3 else f"{len(names)} nodes"
+
+
+def _s(count: int) -> str:
+    return "" if count == 1 else "s"

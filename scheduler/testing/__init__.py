@@ -1,0 +1,1 @@
+"""Runs single scheduling cases, for plugin tests and conformance checks."""

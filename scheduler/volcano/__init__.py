@@ -1,0 +1,1 @@
+"""Volcano-compatible scheduling of gangs and queues."""

@@ -1,0 +1,1 @@
+"""The actions of a session. Source: volcano pkg/scheduler/actions."""

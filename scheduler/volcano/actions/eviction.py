@@ -1,0 +1,126 @@
+"""The parts that preempt and reclaim share: starving jobs, candidate nodes and victims."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+import numpy as np
+
+from scheduler.concurrency.suspension import checkpoint
+from scheduler.volcano.actions.turns import by_queue
+from scheduler.volcano.model.task import ALLOCATED_STATUSES, TaskStatus
+from scheduler.volcano.nodes.fit import Fit
+from scheduler.volcano.session.statement import Statement
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Iterator, Sequence
+
+    from scheduler.volcano.model.job import Job
+    from scheduler.volcano.model.task import Task
+    from scheduler.volcano.nodes.fit import Mask, Rows
+    from scheduler.volcano.session.session import Session
+
+NEVER: Final = "Never"
+
+
+def starving_jobs(session: Session) -> dict[str, list[Job]]:
+    """Return the jobs that may evict, by queue."""
+    starving = []
+    for job in session.waiting_jobs():
+        with session.isolate(job):
+            if session.tiers.job_starving(job):
+                starving.append(job)
+    return by_queue(starving)
+
+
+def worth_trying(session: Session, task: Task) -> Mask:
+    """Return the nodes except those that an earlier action rejected for a reason that no eviction changes."""
+    earlier = session.notes[task.job].fit_errors.get(task)
+    return (earlier if isinstance(earlier, Fit) else session.nodes.fit()).resolvable
+
+
+class VictimPool:
+    """The evictable tasks of some jobs, by node. `select` narrows a node's tasks to a given task's victims.
+
+    Many waiting tasks are alike, so nodes without enough victims are remembered until `invalidate` is called.
+    """
+
+    def __init__(
+        self,
+        session: Session,
+        jobs: Iterable[Job],
+        statuses: Sequence[TaskStatus],
+        select: Callable[[Task, list[Task]], Sequence[Task] | None],
+    ) -> None:
+        self._session, self._statuses, self._select = session, statuses, select
+        self._by_row: dict[int, list[Task]] = {}
+        self._hopeless: dict[object, Mask] = {}
+        rows, name = session.state.nodes.rows, session.nodes.profile.name
+        for job in jobs:
+            checkpoint()
+            for status in () if job.error else statuses:
+                for task in job.with_status(status):
+                    if task.preemptable and task.pod.scheduler_name == name and task.node in rows:
+                        self._by_row.setdefault(rows[task.node], []).append(task)
+        for tasks in self._by_row.values():
+            # Plugins with a budget take the first candidates. Volcano's order is random; ours spares important pods.
+            tasks.sort(
+                key=lambda task: (session.jobs[task.job].priority, task.priority, -task.pod.created, task.pod.key)
+            )
+        self.occupied = np.zeros(session.nodes.table.size, np.bool_)
+        self.occupied[list(self._by_row)] = True
+
+    def invalidate(self) -> None:
+        """Forget the remembered nodes, after placements or evictions have changed."""
+        self._hopeless.clear()
+
+    def hopeless(self, task: Task) -> Mask:
+        """Return the nodes known to lack enough victims for tasks that the plugins cannot tell from this one."""
+        job = self._session.jobs[task.job]
+        placed = job.count(*ALLOCATED_STATUSES, TaskStatus.PIPELINED)
+        key = job.key if placed else "", job.priority, task.priority, task.pod.priority, task.request
+        if key not in self._hopeless:
+            self._hopeless[key] = np.zeros_like(self.occupied)
+        return self._hopeless[key]
+
+    def options(self, task: Task, rows: Rows) -> Iterator[tuple[int, Iterator[Task]]]:
+        """Yield the rows where evicting all victims would free enough, each with its victims in order."""
+        session, hopeless = self._session, self.hopeless(task)
+        queue = session.queues[session.jobs[task.job].queue]
+        for row in rows[~hopeless[rows]].tolist():
+            checkpoint()
+            victims = self._select(task, [each for each in self._by_row.get(row, ()) if each.status in self._statuses])
+            if victims is not None and session.nodes.fits_future_idle(task.pod, row, (each.pod for each in victims)):
+                yield row, session.order.victims(victims, queue)
+            else:
+                hopeless[row] = True
+
+
+def _search_inputs(session: Session, task: Task) -> object:
+    """Return a value that is equal for tasks of one job whose searches have the same outcome."""
+    pod, earlier = task.pod, session.notes[task.job].fit_errors.get(task)
+    if pod.shape.volumes is not None or pod.nominated_node_name or isinstance(earlier, Fit):
+        return task
+    return pod.shape, task.role, task.priority, pod.priority, pod.preemption_policy
+
+
+def evict_for(session: Session, job: Job, pool: VictimPool, place: Callable[[Statement, Task], bool]) -> None:
+    """Call `place` for a job's tasks while it starves. Nothing is evicted unless the job ends up pipelined."""
+    if not session.take_turn(job):
+        return
+    placed = False
+    failed: set[object] = set()
+    with session.isolate(job), Statement(session, job) as statement:
+        for task in session.pending_tasks(job):
+            if not session.tiers.job_starving(job):
+                break
+            if (inputs := _search_inputs(session, task)) not in failed and place(statement, task):
+                placed = True
+                pool.invalidate()
+                failed.clear()
+            else:
+                failed.add(inputs)
+        if session.tiers.job_pipelined(job):
+            statement.commit()
+    if placed:
+        pool.invalidate()

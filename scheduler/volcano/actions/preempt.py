@@ -1,0 +1,128 @@
+"""preempt: evicts for starving jobs, first from other jobs of their queue and then from their own tasks."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING, Final
+
+from scheduler.framework.names import NODE_UNSCHEDULABLE
+from scheduler.volcano.actions.eviction import NEVER, VictimPool, evict_for, starving_jobs, worth_trying
+from scheduler.volcano.actions.search import ERROR_CACHE, NodeSearch
+from scheduler.volcano.model.task import TaskStatus
+from scheduler.volcano.session.statement import Statement
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator, Sequence
+
+    from scheduler.volcano.model.job import Job
+    from scheduler.volcano.model.task import Task
+    from scheduler.volcano.nodes.fit import Fit, Mask
+    from scheduler.volcano.session.session import Session
+
+_EVICTABLE: Final = (TaskStatus.BOUND, TaskStatus.RUNNING)
+
+
+def preempt(session: Session) -> None:
+    """Run both passes for each queue that has starving jobs."""
+    starving, preemption = starving_jobs(session), _Preemption(session)
+    for queue in session.order.queues(starving).drain():
+        members = (job for job in session.jobs.values() if job.queue == queue.name)
+        pool = VictimPool(session, members, _EVICTABLE, partial(_victims, session, same_job=False))
+        for job in session.order.jobs(starving[queue.name]):
+            evict_for(session, job, pool, partial(preemption.place, pool))
+        for job in session.order.jobs(starving[queue.name]):
+            if session.take_turn(job):
+                with session.isolate(job):
+                    preemption.within(job)
+
+
+def _victims(session: Session, task: Task, tasks: list[Task], *, same_job: bool) -> Sequence[Task]:
+    candidates = [t for t in tasks if (t.job == task.job) == same_job and (t.best_effort or not task.best_effort)]
+    return session.tiers.preemptable(task, candidates) if candidates else ()
+
+
+class _Preemption:
+    def __init__(self, session: Session) -> None:
+        self._session = session
+        self._cache_errors = session.conf.action_arguments("preempt").get_bool(ERROR_CACHE, default=True)
+        self._rejected: dict[tuple[str, str], Mask] = {}
+
+    def within(self, job: Job) -> None:
+        """Replace a job's tasks by its pending ones, committing each, until one finds no place."""
+        session = self._session
+        pool = VictimPool(session, [job], _EVICTABLE, partial(_victims, session, same_job=True))
+        for task in session.pending_tasks(job):
+            with Statement(session, job) as statement:
+                if not self.place(pool, statement, task):
+                    return
+                statement.commit()
+                pool.invalidate()
+
+    def place(self, pool: VictimPool, statement: Statement, task: Task) -> bool:
+        """Pipeline a task on the best-scoring node where evictions make room, and return whether there is one."""
+        session, nodes = self._session, self._session.nodes
+        if task.pod.preemption_policy == NEVER or not self._may_preempt_again(task):
+            return False
+        if (search := NodeSearch(session, task)).error is not None:
+            return False
+        candidates = self._candidates(task, nodes.fit(*search.predicates()))
+        promising = pool.occupied.copy()
+        if self._allocatable(task):
+            promising[nodes.fit(nodes.insufficient(task.pod)).feasible] = True
+        promising &= candidates & ~pool.hopeless(task) & search.freeze_topology()
+        if not promising.any():
+            return False
+        rows = search.rank(candidates.nonzero()[0]).ordered()
+        for row, victims in pool.options(task, rows[promising[rows]]):
+            with Statement(session, statement.job) as attempt:
+                if self._make_room(attempt, search, row, victims):
+                    statement.merge(attempt)
+                    return True
+        return False
+
+    def _make_room(self, attempt: Statement, search: NodeSearch, row: int, victims: Iterator[Task]) -> bool:
+        while not self._fits(search, row):
+            if (victim := next(victims, None)) is None:
+                return False
+            attempt.evict(victim, "preempt")
+        return attempt.place(search.task, search.cycle, search.at(row), now=False)
+
+    def _fits(self, search: NodeSearch, row: int) -> bool:
+        nodes = self._session.nodes
+        return (
+            self._allocatable(search.task)
+            and nodes.fits_future_idle(search.task.pod, row)
+            and nodes.fit(*search.predicates()).passes(row)
+        )
+
+    def _allocatable(self, task: Task) -> bool:
+        session = self._session
+        return session.tiers.check_allocatable(session.queues[session.jobs[task.job].queue], task) is None
+
+    def _candidates(self, task: Task, fit: Fit) -> Mask:
+        tried = worth_trying(self._session, task)
+        rejected = tried & ~fit.resolvable
+        if self._cache_errors and task.role:
+            key = task.job, task.role
+            rejected = self._rejected[key] = rejected | self._rejected.get(key, False)
+        return tried & ~rejected
+
+    def _may_preempt_again(self, task: Task) -> bool:
+        """Return False for a nominated task that should wait for its node.
+
+        Volcano filters that node with the task's previous PreFilter state. If there is none, the filters fail.
+        """
+        session, state, node = self._session, self._session.state, task.pod.nominated_node_name
+        if not node:
+            return True
+        row = state.nodes.rows.get(node)
+        if row is None or (search := NodeSearch(session, task, probe=True)).error is not None:
+            return False
+        search.freeze_topology()
+        topology = session.notes[task.job].topology.get(task)
+        fit = session.nodes.fit(*search.predicates(), topology or [])
+        lacks_state = topology is None and NODE_UNSCHEDULABLE in session.nodes.profile.plugins
+        if fit.passes(row) and not lacks_state:
+            return False
+        leaving = (pod for pod in state.pods.on_node(node) if pod.terminating and pod.preempted)
+        return not fit.resolvable[row] or all(pod.priority >= task.pod.priority for pod in leaving)

@@ -1,0 +1,161 @@
+"""Runs the sessions of one scheduler.conf."""
+
+from __future__ import annotations
+
+import time
+import uuid
+from contextlib import ExitStack
+from random import Random
+from typing import TYPE_CHECKING, Final
+
+from scheduler.api.volcano import GROUP_NAME, INQUEUE
+from scheduler.concurrency.suspension import checkpoint
+from scheduler.cycle.group.transaction import Workspace
+from scheduler.volcano.actions.allocate import allocate
+from scheduler.volcano.actions.backfill import backfill
+from scheduler.volcano.actions.enqueue import enqueue, pending_groups
+from scheduler.volcano.actions.preempt import preempt
+from scheduler.volcano.actions.reclaim import reclaim
+from scheduler.volcano.model.result import SkippedJob
+from scheduler.volcano.model.task import TaskStatus
+from scheduler.volcano.nodes.pool import NodePool
+from scheduler.volcano.plugins.registry import PLUGINS
+from scheduler.volcano.session.report import job_result, queue_results
+from scheduler.volcano.session.session import Session
+from scheduler.volcano.session.statement import JobAccounts
+from scheduler.volcano.session.tiers import PluginCallError
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Collection, Iterable
+
+    from scheduler.api.volcano import PodGroup, Queue
+    from scheduler.cache.pods import PodInfo
+    from scheduler.config.volcano.types import VolcanoConf
+    from scheduler.framework.handle import Handle
+    from scheduler.volcano.cache import JobCache
+    from scheduler.volcano.model.job import Job
+    from scheduler.volcano.model.result import JobResult, SessionResult
+
+ACTIONS: Final = {action.__name__: action for action in (enqueue, allocate, backfill, preempt, reclaim)}
+
+_GROUPING_TIME: Final = 5.0
+"""Seconds that a controller gets to give a new pod a group, before a status write could conflict with its update."""
+_UNGROUPED: Final = f"the pod has no {GROUP_NAME} annotation, and no controller has created a PodGroup for it"
+
+
+class Engine:
+    """Decides, and leaves it to the caller to execute the result's plan.
+
+    Raises ValueError for invalid plugin arguments. `former` is the engine that it replaces after a reload.
+    """
+
+    def __init__(
+        self, conf: VolcanoConf, handle: Handle, name: str, cache: JobCache, former: Engine | None = None
+    ) -> None:
+        self.conf = conf
+        self.cache = cache
+        self.pool: NodePool = NodePool(conf, handle, name, former.pool if former else None)
+        self.profile = self.pool.profile
+        self.keep_scores = False
+        self.clock: Callable[[], float] = time.time
+        self._handle = handle
+        self._settled: dict[tuple[Job, int, str], JobResult] = {}
+
+    def run_session(
+        self,
+        *,
+        eligible: Callable[[Job], bool] = lambda _job: True,
+        evicting: Collection[str] = (),
+        admitted: Collection[str] = (),
+        dry_run: bool = False,
+        groups: Iterable[PodGroup] = (),
+        queues: Iterable[Queue] = (),
+        pods: Iterable[PodInfo] = (),
+    ) -> SessionResult:
+        """Run the actions once. The only lasting effect is that enqueued groups stay enqueued in the cache.
+
+        A job gets a turn only while it is `eligible`, but always counts towards shares. `evicting` has the UIDs of
+        pods whose deletion is in flight. The `admitted` jobs are enqueued without asking the plugins. A dry run is
+        repeatable and has no effect; for `groups`, `queues` and `pods`, see `JobCache.what_if`.
+        """
+        started, cache = time.perf_counter(), self.cache
+        cache.refresh()
+        nodes = self.pool.open(evicting)
+        with ExitStack() as undo:
+            undo.enter_context(cache.what_if(groups, queues, pods))
+            workspace = undo.enter_context(Workspace(self._handle.state, self.profile, [nodes]))
+            jobs, skipped = cache.select()
+            session = Session(
+                self.conf,
+                workspace,
+                nodes,
+                jobs=jobs,
+                queues=cache.queues,
+                tasks=cache.tasks,
+                eligible=eligible,
+                random=Random(0) if dry_run else self._handle.random,
+                now=self.clock(),
+                keep_scores=self.keep_scores,
+            )
+            undo.callback(session.restore)
+            workspace.participants.append(accounts := JobAccounts(session))
+            undo.callback(accounts.detach)
+            for job in pending_groups(session):
+                if dry_run:
+                    undo.callback(setattr, job, "phase", job.phase)
+                if job.key in admitted:
+                    job.phase = INQUEUE
+            _count_in_flight(session, evicting)
+            _run_actions(session)
+            self._report(session)
+        result = session.result
+        result.shared_queues = cache.shared_queues()
+        result.uid, result.skipped, result.seconds = str(uuid.uuid4()), skipped, time.perf_counter() - started
+        self._report_ungrouped(result, session.now)
+        return result
+
+    def _report_ungrouped(self, result: SessionResult, now: float) -> None:
+        for pod in self.cache.ungrouped.values():
+            if now < (due := pod.created + _GROUPING_TIME):
+                result.wake_at = min(due, result.wake_at or due)
+            else:
+                key = f"{pod.key} (no group)"
+                result.skipped[key] = SkippedJob(key, None, "PodGroupNotFound", _UNGROUPED, (pod,))
+
+    def _report(self, session: Session) -> None:
+        """Fill in the result, reusing the entries of unchanged jobs that wait for nothing."""
+        previous, self._settled = self._settled, {}
+        for job in session.jobs.values():
+            key = job, job.version, job.phase
+            if job.key in session.notes or (entry := previous.get(key)) is None:
+                checkpoint()
+                entry = job_result(session, job)
+            if not entry.waiting and job.key not in session.notes:
+                self._settled[key] = entry
+            session.result.jobs[job.key] = entry
+        session.result.queues = queue_results(session)
+        session.close_plugins()
+
+
+def _count_in_flight(session: Session, evicting: Iterable[str]) -> None:
+    """Apply the binds and evictions that the watch has not confirmed yet."""
+    for uid, pod in session.state.assumed.items():
+        if (task := session.tasks.get(uid)) and task.job in session.jobs and task.status is TaskStatus.PENDING:
+            session.move(task, TaskStatus.BINDING, pod.node_name)
+    for task in filter(None, map(session.tasks.get, evicting)):
+        if task.job in session.jobs and task.status in (TaskStatus.BOUND, TaskStatus.RUNNING):
+            session.move(task, TaskStatus.RELEASING, task.node)
+
+
+def _run_actions(session: Session) -> None:
+    try:
+        session.open_plugins(PLUGINS)
+    except PluginCallError as exc:  # scheduling without the plugin could break a gang or a queue limit
+        hold = session.report(exc)
+        for job in session.jobs.values():
+            session.held(job, hold)
+        return
+    for name in session.conf.actions:
+        started = time.perf_counter()
+        ACTIONS[name](session)
+        session.result.action_seconds[name] = time.perf_counter() - started

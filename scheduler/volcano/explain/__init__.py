@@ -1,0 +1,1 @@
+"""Explains pod groups and queues, and verifies suggestions with dry-run sessions."""

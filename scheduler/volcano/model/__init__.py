@@ -1,0 +1,1 @@
+"""Resources, tasks, jobs and queues as a session sees them."""

@@ -1,0 +1,151 @@
+"""A session's decisions and their reasons. Jobs and pods are keyed by namespace/name."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import msgspec
+
+from scheduler.volcano.model.resource import EMPTY, Resource
+
+if TYPE_CHECKING:
+    from scheduler.api.volcano import PodGroup, PodGroupCondition, Queue
+    from scheduler.cache.pods import PodInfo
+    from scheduler.cycle.group.transaction import Plan
+    from scheduler.volcano.model.task import TaskStatus
+
+
+class Hold(msgspec.Struct, frozen=True):
+    """Why a job was held back. The session fills in `plugin` and `stage`."""
+
+    message: str
+    reason: str = ""
+    """Volcano's reason, such as NotEnoughTasks."""
+    queue: str = ""
+    """The queue whose limit applies, which may be an ancestor of the job's."""
+    limit: str = ""
+    """capability, deserved, closed, cluster or quota."""
+    needed: Resource | None = None
+    allowed: Resource | None = None
+    plugin: str = ""
+    stage: str = ""
+    """valid, enqueue, overused, allocate, reclaim or error."""
+
+
+class Placement(msgspec.Struct, frozen=True):
+    """A pod's node. `top` has the scores, by node and plugin, of that node and the next best."""
+
+    pod: PodInfo
+    job: str
+    node: str
+    feasible: int = 0
+    top: dict[str, dict[str, float]] = {}
+
+
+class Eviction(msgspec.Struct, frozen=True):
+    """A victim, its job, and the action that chose it."""
+
+    pod: PodInfo
+    job: str
+    reason: str
+
+
+class WaitingTask(msgspec.Struct, frozen=True):
+    """A pod that the session did not bind, with the reason and message for its PodScheduled condition."""
+
+    pod: PodInfo
+    status: TaskStatus
+    reason: str
+    message: str
+    node: str = ""
+    """Where it fit, even if that placement was discarded."""
+    nominated_node: str = ""
+    fit_error: str = ""
+    rejected_by: frozenset[str] = frozenset()
+    """The plugins that rejected nodes for it."""
+
+
+class JobResult(msgspec.Struct, frozen=True, kw_only=True):
+    """A job after the last action. A job that has not changed may keep the same object in later sessions."""
+
+    key: str
+    group: PodGroup
+    queue: str
+    phase: str
+    condition: PodGroupCondition | None = None
+    """Without transition ID and time."""
+    counts: dict[TaskStatus, int] = {}
+    ready: bool = False
+    pipelined: bool = False
+    unready: int = 0
+    """How many of minMember found no place."""
+    fit_error: str = ""
+    """Volcano's summary, "pod group is not ready, 3 Pending, 3 minAvailable; ..."."""
+    waiting: tuple[WaitingTask, ...] = ()
+    holds: tuple[Hold, ...] = ()
+    allocated: Resource = EMPTY
+    pending: Resource = EMPTY
+    deferred: bool = False
+    """Whether the caller excluded it from an action, so that the messages may lack the real obstacle."""
+
+
+class SkippedJob(msgspec.Struct, frozen=True):
+    """A job that no action saw. `reason` is PodGroupNotFound, InvalidPodGroup, QueueNotFound or InvalidQueue."""
+
+    key: str
+    group: PodGroup | None
+    reason: str
+    message: str
+    pods: tuple[PodInfo, ...] = ()
+    """Its pending pods."""
+
+
+class QueueResult(msgspec.Struct):
+    """A queue after the last action. `allocated` and `request` cover its own jobs; queue plugins fill in the rest."""
+
+    queue: Queue
+    allocated: Resource = EMPTY
+    request: Resource = EMPTY
+    deserved: Resource | None = None
+    capability: Resource | None = None
+    """The real capability: the limit after other queues' guarantees."""
+    inqueue: Resource = EMPTY
+    share: float = 0.0
+    overused: bool = False
+
+
+class GroupEvent(msgspec.Struct, frozen=True):
+    """An event that a plugin wants recorded for a job's PodGroup."""
+
+    job: str
+    type: str
+    reason: str
+    message: str
+
+
+class SessionResult(msgspec.Struct, kw_only=True):
+    """The outcome of one session. Nothing takes effect until `plan` is executed."""
+
+    uid: str = ""
+    plan: Plan | None = None
+    binds: dict[str, Placement] = {}
+    pipelined: dict[str, Placement] = {}
+    evictions: dict[str, Eviction] = {}
+    scores: dict[str, dict[str, float]] = {}
+    """The total of every scored node for each pod, if requested."""
+    jobs: dict[str, JobResult] = {}
+    skipped: dict[str, SkippedJob] = {}
+    queues: dict[str, QueueResult] = {}
+    shared_queues: set[str] = set()
+    """The queues in which another scheduler's jobs hold resources, which `queues` does not count."""
+    total: Resource = EMPTY
+    job_shares: dict[str, float] = {}
+    events: list[GroupEvent] = []
+    errors: list[str] = []
+    """Exceptions that were contained."""
+    wake_at: float | None = None
+    """When the outcome may change without any event, in seconds since the epoch."""
+    seconds: float = 0.0
+    action_seconds: dict[str, float] = {}
+    plugin_seconds: dict[tuple[str, str], float] = {}
+    """By plugin, and OnSessionOpen or OnSessionClose."""

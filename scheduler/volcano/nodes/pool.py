@@ -1,0 +1,112 @@
+"""The nodes of a session, and the plugins and caches that outlive it."""
+
+from __future__ import annotations
+
+from itertools import chain
+from typing import TYPE_CHECKING
+
+import msgspec
+
+from scheduler.framework import names
+from scheduler.framework.codes import codes_in
+from scheduler.framework.cycle import Cycle
+from scheduler.framework.runtime.filtering import active_filters
+from scheduler.framework.runtime.pre_filter import run_pre_filters
+from scheduler.framework.status import PluginError
+from scheduler.volcano.nodes.columns import NodeColumns
+from scheduler.volcano.nodes.fit import Fit, Rejection
+from scheduler.volcano.nodes.profile import build_profile
+from scheduler.volcano.nodes.scorer import NodeOrderArgs, NodeOrderScorer
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from scheduler.cache.pods import PodInfo
+    from scheduler.config.volcano.types import VolcanoConf
+    from scheduler.framework.handle import Handle
+    from scheduler.framework.runtime.profile import Profile
+
+
+class NodePool:
+    """A conf's Kubernetes `profile` and nodeorder `scorer`. Raises ValueError for invalid plugin arguments."""
+
+    def __init__(self, conf: VolcanoConf, handle: Handle, name: str, former: NodePool | None = None) -> None:
+        self.state = handle.state
+        self.profile: Profile = build_profile(
+            conf.plugin("predicates"), handle, name, former.profile if former else None
+        )
+        nodeorder = conf.plugin("nodeorder")
+        try:
+            weights = msgspec.convert(dict(nodeorder.arguments) if nodeorder else {}, NodeOrderArgs)
+        except msgspec.ValidationError as exc:
+            raise ValueError(f"nodeorder: {exc}") from exc
+        self.scorer = NodeOrderScorer(weights, handle)
+        if nodeorder is not None:
+            self.profile.plugins.update(self.scorer.plugins)  # so that their kinds are watched
+        self._terminating: dict[str, list[PodInfo]] = {}
+        self._touched = self.state.pods.follow()
+        self._table_version = -1
+
+    def open(self, evicting: Iterable[str] = ()) -> SessionNodes:
+        """Return the nodes for a session. `evicting` has the UIDs of pods whose deletion is not visible yet."""
+        self._find_terminating()
+        victims = filter(None, map(self.state.pods.get, evicting))
+        return SessionNodes(self, chain(victims, *self._terminating.values()))
+
+    def _find_terminating(self) -> None:
+        table = self.state.nodes
+        if table.version != self._table_version:
+            self._table_version = table.version
+            self._terminating.clear()
+            self._touched.update(table.rows)
+        for name in self._touched:
+            if pods := [pod for pod in self.state.pods.on_node(name) if pod.terminating]:
+                self._terminating[name] = pods
+            else:
+                self._terminating.pop(name, None)
+        self._touched.clear()
+
+
+class SessionNodes(NodeColumns):
+    """The resource columns of a session, together with the Kubernetes filters."""
+
+    def __init__(self, pool: NodePool, releasing: Iterable[PodInfo]) -> None:
+        super().__init__(pool.state, releasing)
+        self.profile = pool.profile
+        self.scorer = pool.scorer
+        self._live = self.table.live[: self.table.size].copy()
+
+    def cycle(self, pod: PodInfo) -> Cycle:
+        """Start an attempt to place a pod."""
+        return Cycle(pod, self.state, self.profile.name)
+
+    def pre_filter(self, cycle: Cycle) -> str | None:
+        """Run PreFilter, and return why the pod fits on no node, or None. It must run again after an eviction."""
+        cycle.data.clear()  # constant results are cached as the entries that each plugin adds
+        try:
+            outcome = run_pre_filters(self.profile.pre_filter, cycle, self.profile.caches.of(cycle.shape))
+        except PluginError as exc:
+            return str(exc)
+        if outcome.status is not None:
+            return f"plugin {outcome.status.plugin} pre-predicates failed {outcome.status.message}"
+        cycle.filters = active_filters(self.profile, outcome.skipped)
+        return None
+
+    def filter(self, cycle: Cycle) -> list[Rejection]:
+        """Run every filter on every node, after `pre_filter`. Resources are left to `insufficient`."""
+        cache = self.profile.caches.of(cycle.shape)
+        rejections = []
+        for plugin in cycle.filters:
+            if plugin.name == names.NODE_RESOURCES_FIT:
+                continue
+            uncached = plugin.per_cycle or plugin.feasible_only
+            codes = plugin.filter(cycle, cycle.nodes) if uncached else cache.verdicts(plugin, cycle)
+            if codes is not None:
+                rejections += [
+                    Rejection(plugin.status(cycle, code).by(plugin.name), codes == code) for code in codes_in(codes)
+                ]
+        return rejections
+
+    def fit(self, *stages: list[Rejection], previous: Fit | None = None) -> Fit:
+        """Combine the results of the predicates. Nodes that `previous` rejected stay rejected for the same reasons."""
+        return Fit(self._live, stages if previous is None else (*previous.stages, *stages))

@@ -1,0 +1,128 @@
+"""The usage and limits of queues, flat or as a tree. Source: volcano pkg/scheduler/plugins/{proportion,capacity}."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Final
+
+from scheduler.api.resource_names import CPU, MEMORY
+from scheduler.api.volcano import ROOT_QUEUE
+from scheduler.volcano.model.resource import EMPTY, UNLIMITED, Resource
+from scheduler.volcano.plugins.admission import reserved_by
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping
+
+    from scheduler.volcano.model.job import Job
+    from scheduler.volcano.model.queue import QueueInfo
+    from scheduler.volcano.session.plugin import SessionView
+
+_NO_LIMIT: Final = Resource({CPU: UNLIMITED, MEMORY: UNLIMITED})
+
+
+class HierarchyError(ValueError):
+    """The queues do not form a tree that has jobs only in its leaves."""
+
+
+@dataclass(eq=False, slots=True)
+class Account:
+    """A queue during one session. Its usage includes its descendants', and `allocated` includes pipelined tasks."""
+
+    queue: QueueInfo
+    capability: Resource
+    """The real capability: at most what the guarantees of its siblings leave."""
+    ancestors: tuple[Account, ...] = ()
+    """The parent first and the root last."""
+    deserved: Resource = EMPTY
+    allocated: Resource = EMPTY
+    request: Resource = EMPTY
+    inqueue: Resource = EMPTY
+    """Reserved for admitted jobs."""
+    elastic: Resource = EMPTY
+    """Allocated above the jobs' minResources."""
+
+    @property
+    def lineage(self) -> tuple[Account, ...]:
+        """This account and its ancestors."""
+        return (self, *self.ancestors)
+
+
+def flat_accounts(session: SessionView) -> dict[str, Account]:
+    """Return an account for every queue, ignoring parents."""
+    shared = _unguaranteed(session.total, session.queues.values())
+    accounts = {
+        name: Account(queue, (shared + queue.guarantee).capped(_declared_capability(queue, _NO_LIMIT)))
+        for name, queue in session.queues.items()
+    }
+    _add_usage(accounts, session.jobs.values())
+    return accounts
+
+
+def tree_accounts(session: SessionView) -> dict[str, Account]:
+    """Return an account for every queue, linked to its ancestors. Raises HierarchyError."""
+    children = _children(session)
+    root = session.queues[ROOT_QUEUE]
+    limit = root.capability or EMPTY
+    if limit.is_empty():
+        limit = Resource({name: UNLIMITED for name, _ in session.total.items()})
+    accounts = {ROOT_QUEUE: Account(root, limit)}
+    stack = [(accounts[ROOT_QUEUE], limit)]
+    while stack:
+        parent, inherited = stack.pop()
+        siblings = children.get(parent.queue.name, [])
+        shared = _unguaranteed(parent.capability, siblings)
+        for queue in siblings:
+            limit = _declared_capability(queue, inherited)
+            deserved = queue.deserved.at_least(queue.guarantee)
+            accounts[queue.name] = Account(queue, (shared + queue.guarantee).capped(limit), parent.lineage, deserved)
+            stack.append((accounts[queue.name], limit))
+    if unreachable := session.queues.keys() - accounts.keys():
+        raise HierarchyError(f'the parents of queue "{min(unreachable)}" form a cycle')
+    accounts[ROOT_QUEUE].deserved = Resource.total(accounts[q.name].deserved for q in children.get(ROOT_QUEUE, []))
+    _add_usage(accounts, session.jobs.values())
+    return accounts
+
+
+def _children(session: SessionView) -> dict[str, list[QueueInfo]]:
+    """Return the children of each queue that has some. Raises HierarchyError."""
+    if ROOT_QUEUE not in session.queues:
+        raise HierarchyError(f'queue "{ROOT_QUEUE}" does not exist')
+    children: dict[str, list[QueueInfo]] = {}
+    for name, queue in session.queues.items():
+        if name != ROOT_QUEUE:
+            parent = queue.spec.parent or ROOT_QUEUE
+            if parent not in session.queues:
+                raise HierarchyError(f'the parent "{parent}" of queue "{name}" does not exist')
+            children.setdefault(parent, []).append(queue)
+    for job in session.jobs.values():
+        if job.queue in children:
+            raise HierarchyError(f'PodGroup {job.key} is in queue "{job.queue}", which is not a leaf')
+    return children
+
+
+def _unguaranteed(available: Resource, queues: Iterable[QueueInfo]) -> Resource:
+    return available.excess(Resource.total(queue.guarantee for queue in queues))
+
+
+def _declared_capability(queue: QueueInfo, inherited: Resource) -> Resource:
+    """Return spec.capability with the inherited amounts where it is unset. Zero CPU or memory counts as unset."""
+    own = {n: amount for n, amount in (queue.capability or EMPTY).items() if amount > 0 or n not in (CPU, MEMORY)}
+    return Resource(dict(inherited.items()) | own)
+
+
+def _add_usage(accounts: Mapping[str, Account], jobs: Iterable[Job]) -> None:
+    by_queue: defaultdict[str, list[Job]] = defaultdict(list)
+    for job in jobs:
+        by_queue[job.queue].append(job)
+    for name, members in by_queue.items():
+        allocated = Resource.total(job.allocated for job in members)
+        pending = Resource.total(job.pending_request for job in members)
+        minimums = [(job, job.min_resources) for job in members if job.min_resources is not None]
+        inqueue = Resource.total(reserved_by(job) for job, _ in minimums)
+        essential = Resource.total(job.allocated.capped(minimum, missing=0) for job, minimum in minimums)
+        for account in accounts[name].lineage:
+            account.allocated += allocated
+            account.request += allocated + pending
+            account.inqueue += inqueue
+            account.elastic += allocated - essential

@@ -1,0 +1,68 @@
+"""Tracks the gangs that a failed bind or a change of leader left partly bound."""
+
+from __future__ import annotations
+
+from contextlib import ExitStack, contextmanager
+from typing import TYPE_CHECKING, Final
+
+from scheduler.cache.changes import Change
+from scheduler.volcano.model.task import TaskStatus
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Iterator
+
+    from scheduler.cache.state import ClusterState
+    from scheduler.volcano.cache import JobCache
+    from scheduler.volcano.model.job import Job
+
+_PRECEDENCE: Final = 300.0
+"""Seconds for which a partly bound gang is tried before all other work."""
+_MORE_ROOM: Final = int(Change.ALLOCATABLE | Change.TAINTS)
+
+
+class Recovery:
+    """The incomplete gangs. `gangs` maps their keys to the end of their precedence."""
+
+    def __init__(self, state: ClusterState, cache: JobCache, clock: Callable[[], float]) -> None:
+        self._state = state
+        self._cache = cache
+        self._clock = clock
+        self._pod_left = False
+        self._log_position = 0
+        self.gangs: dict[str, float] = {}
+
+    @property
+    def urgent(self) -> bool:
+        """Whether room may have been freed for an incomplete gang since `update`."""
+        return bool(self.gangs) and (self._pod_left or self._state.nodes.log.end_of(_MORE_ROOM) > self._log_position)
+
+    def pod_left(self) -> None:
+        """Note that a pod was deleted or has finished."""
+        self._pod_left = True
+
+    def update(self, candidates: Iterable[str]) -> None:
+        """Add the candidates that are incomplete, and drop the gangs that no longer are."""
+        self._cache.refresh()
+        now, jobs = self._clock(), self._cache.jobs
+        self._pod_left, self._log_position = False, self._state.nodes.log.end
+        self.gangs = {
+            key: until
+            for key, until in (self.gangs | dict.fromkeys(candidates, now + _PRECEDENCE)).items()
+            if now < until and key in jobs and self._is_incomplete(jobs[key])
+        }
+
+    @contextmanager
+    def without_new_work(self) -> Iterator[None]:
+        """Hide the pending tasks of other jobs, whose demand would reduce the share that the gangs started with."""
+        with ExitStack() as undo:
+            for key, job in self._cache.jobs.items():
+                if key not in self.gangs:
+                    for task in list(job.with_status(TaskStatus.PENDING)):
+                        if not self._state.is_assumed(task.uid):
+                            undo.callback(job.move, task, task.status, task.node)
+                            job.move(task, TaskStatus.UNKNOWN, "")
+            yield
+
+    def _is_incomplete(self, job: Job) -> bool:
+        unconfirmed = not job.is_ready() and any(map(self._state.is_assumed, job.tasks))
+        return self._cache.is_ours(job) and (unconfirmed or job.is_partly_bound())

@@ -1,0 +1,1 @@
+"""One scheduling session: the plugin interface, tier rules and statements."""

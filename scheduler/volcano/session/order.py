@@ -1,0 +1,109 @@
+"""The order of queues, jobs, tasks and victims."""
+
+from __future__ import annotations
+
+from functools import cmp_to_key
+from typing import TYPE_CHECKING, TypeVar
+
+from scheduler.config.volcano.types import Switch
+from scheduler.volcano.session.heap import Heap
+from scheduler.volcano.session.plugin import JobOrder, Plugin, QueueOrder, TaskOrder, VictimQueueOrder
+from scheduler.volcano.session.tiers import Hook, PluginCallError, call
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Iterator, Mapping
+
+    from scheduler.config.volcano.types import VolcanoConf
+    from scheduler.volcano.model.job import Job
+    from scheduler.volcano.model.queue import QueueInfo
+    from scheduler.volcano.model.task import Task
+    from scheduler.volcano.session.plugin import SessionView
+
+P = TypeVar("P", bound=Plugin)
+JobKey = tuple[list[float], float, str]
+
+
+class Order:
+    """The first plugin that sees a difference decides, then age, then name.
+
+    Any order is safe, so the exception of a plugin goes to `report` and its answer counts as 0.
+    """
+
+    def __init__(
+        self,
+        conf: VolcanoConf,
+        plugins: Mapping[str, Plugin],
+        session: SessionView,
+        report: Callable[[Exception], object],
+    ) -> None:
+        self._jobs, self._queues, self._report = session.jobs, session.queues, report
+        self._job_order = Hook(conf, plugins, JobOrder, Switch.JOB_ORDER)
+        self._task_order = Hook(conf, plugins, TaskOrder, Switch.TASK_ORDER)
+        self._queue_order = Hook(conf, plugins, QueueOrder, Switch.QUEUE_ORDER)
+        self._victim_queue_order = Hook(conf, plugins, VictimQueueOrder)
+
+    def queues(self, names: Iterable[str]) -> Heap[QueueInfo]:
+        """Return a heap of the named queues."""
+        return Heap(self._queue_before, (self._queues[name] for name in sorted(names)))
+
+    def job_key(self, job: Job) -> JobKey:
+        """Return a sort key, valid until the job's tasks change. It ends with the job's key."""
+        return self._answers(self._job_order, lambda plugin: plugin.job_key(job)), job.created, job.key
+
+    def jobs(self, jobs: Iterable[Job]) -> Iterator[Job]:
+        """Yield jobs in order, while evictions may change those that remain."""
+        keys: dict[tuple[Job, int], JobKey] = {}
+
+        def key(job: Job) -> JobKey:
+            return keys.get((job, job.version)) or keys.setdefault((job, job.version), self.job_key(job))
+
+        return Heap(lambda left, right: key(left) < key(right), sorted(jobs, key=key)).drain()
+
+    def tasks(self, tasks: Iterable[Task]) -> list[Task]:
+        """Return tasks in order."""
+        return sorted(tasks, key=lambda task: (self._task_key(task), _by_index_or_age(task)))
+
+    def victims(self, victims: Iterable[Task], preemptor: QueueInfo) -> Iterator[Task]:
+        """Yield victims in the order of eviction, which is the reverse of the scheduling order."""
+
+        def before(left: Task, right: Task) -> bool:
+            first, second = self._jobs[left.job], self._jobs[right.job]
+            if first.queue != second.queue:
+                return self._loses_before(self._queues[first.queue], self._queues[second.queue], preemptor)
+            if first is not second and (key := self.job_key(first)[0]) != (other := self.job_key(second)[0]):
+                return key > other
+            return self.tasks((left, right))[0] is right
+
+        return Heap(before, victims).drain()
+
+    def _task_key(self, task: Task) -> list[float]:
+        return self._answers(self._task_order, lambda plugin: plugin.task_key(task))
+
+    def _queue_before(self, left: QueueInfo, right: QueueInfo) -> bool:
+        for order in self._answers(self._queue_order, lambda plugin: plugin.compare_queues(left, right)):
+            if order:
+                return order < 0
+        return (left.created, left.name) < (right.created, right.name)
+
+    def _loses_before(self, left: QueueInfo, right: QueueInfo, preemptor: QueueInfo) -> bool:
+        for order in self._answers(self._victim_queue_order, lambda p: p.compare_victim_queues(left, right, preemptor)):
+            if order:
+                return order < 0
+        return not self._queue_before(left, right)
+
+    def _answers(self, hook: Hook[P], question: Callable[[P], float]) -> list[float]:
+        answers = []
+        for plugin in hook.plugins:
+            try:
+                answers.append(call(plugin, question))
+            except PluginCallError as exc:
+                self._report(exc)
+                answers.append(0.0)
+        return answers
+
+
+@cmp_to_key
+def _by_index_or_age(left: Task, right: Task) -> int:
+    if left.index is not None and right.index is not None and left.index != right.index:
+        return left.index - right.index
+    return -1 if (left.pod.created, left.uid) < (right.pod.created, right.uid) else 1

@@ -1,0 +1,146 @@
+"""Derives each job's phase, condition and messages after the last action.
+
+Source: volcano pkg/scheduler/framework/session.go, plugins/gang/gang.go and api/job_info.go.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+
+from scheduler.api import volcano as api
+from scheduler.volcano.model.resource import Resource
+from scheduler.volcano.model.result import Hold, JobResult, QueueResult, WaitingTask
+from scheduler.volcano.model.task import TaskStatus
+from scheduler.volcano.session.session import JobNotes
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
+
+    from scheduler.volcano.model.job import Job
+    from scheduler.volcano.model.task import Task
+    from scheduler.volcano.session.session import Session
+
+_WAITING: Final = (TaskStatus.PENDING, TaskStatus.ALLOCATED, TaskStatus.PIPELINED)
+_SCHEDULABLE: Final = "Schedulable"
+_INVALID: Final = "InvalidPodGroup"
+_READY: Final = api.PodGroupCondition(
+    type=api.SCHEDULED, status="True", reason="tasks in gang are ready to be scheduled"
+)
+
+
+def queue_results(session: Session) -> dict[str, QueueResult]:
+    """Return the allocated and requested resources of every queue."""
+    jobs: dict[str, list[JobResult]] = defaultdict(list)
+    for job in session.result.jobs.values():
+        jobs[job.queue].append(job)
+    results = {}
+    for name, queue in session.queues.items():
+        allocated = Resource.total(job.allocated for job in jobs[name])
+        pending = Resource.total(job.pending for job in jobs[name] if job.waiting)
+        results[name] = QueueResult(queue.queue, allocated, allocated + pending)
+    return results
+
+
+def job_result(session: Session, job: Job) -> JobResult:
+    """Describe a job. Tasks that only hold room in this session count as pending resources."""
+    if not job.is_ready() and job.key not in session.notes:
+        session.is_active(job)  # records why a job that no action looked at is invalid
+    notes = session.notes.get(job.key) or JobNotes()
+    holds = [Hold(job.error, _INVALID, stage="valid")] if job.error else list(notes.holds.values())
+    error = job.error or next((hold.message for hold in holds if hold.stage == "error"), "")
+    tasks = sorted((task for status in _WAITING for task in job.with_status(status)), key=lambda task: task.pod.name)
+    waiting = [_waiting_task(task, notes) for task in tasks]
+    reasons = Counter(task.reason for task in waiting if task.status is TaskStatus.PENDING)
+    summary = _summary(job, reasons, error or _first_fit_error(waiting))
+    unready = 0 if job.is_ready() else max(job.min_member - job.ready_count - reasons[_SCHEDULABLE], 0)
+    condition: api.PodGroupCondition | None
+    if job.error:
+        condition, phase = _unschedulable(_INVALID, job.error), job.phase
+    else:
+        condition = _gang_condition(job, unready, summary) if session.conf.plugin("gang") else None
+        phase = _phase(job, unschedulable=condition not in (None, _READY))
+    allocated, pending = job.allocated, job.pending_request
+    if job.count(TaskStatus.ALLOCATED, TaskStatus.PIPELINED):
+        allocated -= Resource.total(task.request for task in job.with_status(TaskStatus.ALLOCATED))
+        pending = Resource.total(task.request for task in tasks)
+    return JobResult(
+        key=job.key,
+        group=job.group,
+        queue=job.queue,
+        phase=phase,
+        condition=condition,
+        counts=job.counts(),
+        ready=job.is_ready() and job.roles_ready(),
+        pipelined=job.is_pipelined() and job.roles_pipelined(),
+        unready=unready,
+        fit_error=summary,
+        waiting=tuple(task if task.message else replace(task, message=summary) for task in waiting),
+        holds=tuple(holds),
+        allocated=allocated,
+        pending=pending,
+        deferred=notes.deferred,
+    )
+
+
+def _waiting_task(task: Task, notes: JobNotes) -> WaitingTask:
+    error = notes.fit_errors.get(task, "")
+    text = error if isinstance(error, str) else error.message
+    attempt = notes.attempts.get(task)
+    if attempt is None:
+        plugins = frozenset[str]() if isinstance(error, str) else error.plugins
+        return WaitingTask(task.pod, task.status, api.UNSCHEDULABLE, text, fit_error=text, rejected_by=plugins)
+    node = attempt.placement.node
+    reason, also = _SCHEDULABLE, ""
+    if attempt.status is TaskStatus.PIPELINED:
+        reason, also = api.UNSCHEDULABLE, "resource is released and "
+    message = f"Pod {task.pod.key} can possibly be assigned to {node}, once {also}minAvailable is satisfied"
+    # Volcano also nominates after a discarded eviction, which then keeps the pod from preempting again.
+    nominated = node if attempt.evicted and task.status is TaskStatus.PIPELINED else ""
+    return WaitingTask(task.pod, task.status, reason, message, node, nominated, text)
+
+
+def _first_fit_error(waiting: Sequence[WaitingTask]) -> str:
+    return next((f"{task.pod.name}: {task.fit_error}" for task in waiting if task.fit_error), "")
+
+
+def _summary(job: Job, reasons: Mapping[str, int], origin: str) -> str:
+    counts = {str(status): count for status, count in job.counts().items()} | {"minAvailable": job.min_member}
+    text = f"pod group is {'ready' if job.is_ready() else 'not ready'}, {_histogram(counts)}"
+    if reasons:
+        text += f"; Pending: {_histogram(reasons)}"
+    return f"{text}. Origin reason is {origin}" if origin else text
+
+
+def _histogram(counts: Mapping[str, int]) -> str:
+    return ", ".join(sorted(f"{count} {name}" for name, count in counts.items()))
+
+
+def _unschedulable(reason: str, message: str) -> api.PodGroupCondition:
+    return api.PodGroupCondition(type=api.UNSCHEDULABLE, status="True", reason=reason, message=message)
+
+
+def _gang_condition(job: Job, unready: int, summary: str) -> api.PodGroupCondition | None:
+    if not job.tasks:
+        return None
+    if job.is_ready():
+        return _READY
+    releasing, waiting = _releasing(job), job.count(TaskStatus.PENDING, TaskStatus.PIPELINED)
+    if releasing and not waiting and job.scheduled_count + releasing >= job.min_member:
+        return None
+    return _unschedulable("NotEnoughResources", f"{unready}/{len(job.tasks)} tasks in gang unschedulable: {summary}")
+
+
+def _phase(job: Job, *, unschedulable: bool) -> str:
+    if unschedulable and job.count(TaskStatus.RUNNING):
+        return api.UNKNOWN
+    scheduled = job.scheduled_count + _releasing(job)
+    if scheduled >= job.min_member:
+        return api.COMPLETED if scheduled == job.count(TaskStatus.SUCCEEDED, TaskStatus.FAILED) else api.RUNNING
+    return api.INQUEUE if job.phase == api.INQUEUE else api.PENDING
+
+
+def _releasing(job: Job) -> int:
+    return sum(1 for task in job.with_status(TaskStatus.RELEASING) if task.node)

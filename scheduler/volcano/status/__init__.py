@@ -1,0 +1,1 @@
+"""Writes the results of sessions to PodGroups, Queues and pods."""

@@ -1,0 +1,139 @@
+"""Writes the phase, conditions, pod counts and events of PodGroups."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from functools import partial
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from scheduler.api import volcano as api
+from scheduler.api.kinds import manifest_of
+from scheduler.client.workqueue import WorkQueue
+from scheduler.volcano.kinds import POD_GROUPS
+from scheduler.volcano.model.task import TaskStatus
+from scheduler.volcano.status.patching import changed_fields, patch_status, timestamp
+
+if TYPE_CHECKING:
+    from scheduler.api.meta import ObjectMeta
+    from scheduler.api.resources import CustomObject
+    from scheduler.client.objectwriter import Manifest
+    from scheduler.framework.handle import Handle
+    from scheduler.volcano.model.result import JobResult, SessionResult
+    from scheduler.volcano.status.events import Events
+
+_GANG_WAITS: Final = "tasks in gang unschedulable"
+
+_Event = tuple[str, str, str]
+"""Type, reason and message."""
+
+
+class _Status(NamedTuple):
+    phase: str
+    running: int
+    succeeded: int
+    failed: int
+    condition: api.PodGroupCondition | None
+
+    def changes(self, session: str, status: Manifest) -> Manifest:
+        """Return the merge patch for a stored status. As in Volcano, conditions of other types stay."""
+        wanted = self._asdict()
+        if (condition := wanted.pop("condition")) is not None:
+            by_type = {item.get("type"): item for item in status.get("conditions") or ()}
+            old = by_type.get(condition.type, {})
+            new = {name: getattr(condition, name) for name in ("type", "status", "reason", "message")}
+            if changed_fields(old, new):
+                new |= {"transitionID": session, "lastTransitionTime": timestamp()}
+                by_type[condition.type] = {name: value for name, value in (old | new).items() if value != ""}
+                wanted["conditions"] = list(by_type.values())
+        return changed_fields(status, wanted)
+
+
+class _Reported(NamedTuple):
+    job: JobResult
+    stored: CustomObject
+    status: _Status
+
+
+class GroupStatuses:
+    """Writes what changed for the groups in a session's result, which never has those of other schedulers."""
+
+    def __init__(self, handle: Handle, events: Events) -> None:
+        self._handle = handle
+        self._events = events
+        self._work = WorkQueue(handle.spawn)
+        self._reported: dict[str, _Reported] = {}
+        self._recorded: dict[str, list[_Event]] = {}
+
+    def publish(self, result: SessionResult) -> None:
+        """Queue the status patches and record the new events."""
+        for key in self._reported.keys() - result.jobs.keys():
+            del self._reported[key]
+            self._work.discard(_work_key(key))
+        for job in result.jobs.values():
+            self._update(job, result.uid)
+        self._record_events(result)
+
+    def _update(self, job: JobResult, session: str) -> None:
+        stored, last = self._stored(job.group.metadata), self._reported.get(job.key)
+        if stored is None or (last and last.job is job and last.stored is stored):
+            return
+        count = job.counts.get
+        counts = count(TaskStatus.RUNNING, 0), count(TaskStatus.SUCCEEDED, 0), count(TaskStatus.FAILED, 0)
+        status = _Status(job.phase, *counts, None if job.deferred and not job.ready else job.condition)
+        self._reported[job.key] = _Reported(job, stored, status)
+        if last and last.status == status and last.stored is stored:
+            return  # written, or still being written
+        if (last and last.status != status) or status.changes(session, manifest_of(stored).get("status") or {}):
+            urgent = last is None or last.status.phase != status.phase  # controllers wait for phases
+            self._work.put(_work_key(job.key), partial(self._write, stored, status, session), urgent=urgent)
+
+    async def _write(self, stored: CustomObject, status: _Status, session: str) -> None:
+        latest, changes = manifest_of(self._stored(stored.metadata) or stored), partial(status.changes, session)
+        await patch_status(self._handle.writer, POD_GROUPS, latest, changes, subresource=False)
+
+    def _stored(self, meta: ObjectMeta) -> CustomObject | None:
+        stored = self._handle.state.objects.get(POD_GROUPS.key, meta.namespace, meta.name)
+        return stored if stored is not None and stored.metadata.uid == meta.uid else None
+
+    def _record_events(self, result: SessionResult) -> None:
+        extra: dict[str, list[_Event]] = defaultdict(list)
+        for event in result.events:
+            extra[event.job].append((event.type, event.reason, event.message))
+        current = [(job.group, [*extra.get(key, ()), *_events_of(job)]) for key, job in result.jobs.items()]
+        current += [(job.group, [("Warning", job.reason, job.message)]) for job in result.skipped.values() if job.group]
+        for group, events in current:
+            for item in events:
+                if item in self._recorded.get(group.metadata.uid, ()):
+                    continue
+                if _GANG_WAITS in item[2]:  # usually true only while its pods are being created
+                    record = partial(self._record_if_current, group, item)
+                    self._work.put(f"record an event for {group.metadata.uid}", record, urgent=False)
+                else:
+                    self._record(group, item)
+        self._recorded = {group.metadata.uid: events for group, events in current if events}
+        for eviction in result.evictions.values():
+            if eviction.job in result.jobs:
+                self._record(result.jobs[eviction.job].group, ("Normal", "Evict", eviction.reason))
+
+    async def _record_if_current(self, group: api.PodGroup, event: _Event) -> None:
+        if event in self._recorded.get(group.metadata.uid, ()):
+            self._record(group, event)
+
+    def _record(self, group: api.PodGroup, event: _Event) -> None:
+        meta = group.metadata
+        self._events.record(POD_GROUPS.reference(meta.namespace, meta.name, meta.uid), *event)
+
+
+def _work_key(job: str) -> str:
+    return f"write the status of PodGroup {job}"
+
+
+def _events_of(job: JobResult) -> list[_Event]:
+    if errors := [("Warning", api.UNSCHEDULABLE, hold.message) for hold in job.holds if hold.stage == "error"]:
+        return errors
+    if job.phase in (api.RUNNING, api.COMPLETED):
+        return [("Normal", api.SCHEDULED, "pod group is ready")] if job.phase != job.group.status.phase else []
+    if job.deferred or (job.ready and not job.waiting):  # a gang that was just bound is still Inqueue
+        return []
+    tasks = f"{job.counts.get(TaskStatus.PENDING, 0)}/{sum(job.counts.values())}"
+    return [("Warning", api.UNSCHEDULABLE, f"{tasks} {_GANG_WAITS}: {job.fit_error}")]

@@ -1,0 +1,102 @@
+"""The chaos checker accepts a correct history, and each of its checks rejects a faulty one."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from dataclasses import replace
+from pathlib import Path
+from signal import SIGKILL, SIGTERM
+
+import pytest
+
+from e2e.chaos import checker
+from e2e.chaos.history import Audit, Exit, Gang, Lease, Node, Pod, Queue, Unhandled, Write
+
+NODE = Node(0, "node", {"cpu": 4, "memory": 4, "pods": 2})
+
+
+def pod(name, node="", *, cpu=2, memory=2, **fields):
+    return Pod(0, name, {"cpu": cpu, "memory": memory, "pods": 1}, node, **fields)
+
+
+def write(process):
+    return Write(0, process, "POST /binding", "HTTP/2")
+
+
+def audit(**gauges):
+    return Audit(0, "a", {"pending": 0, "assumed_pods": 0, "pods": 1, "nodes": 1, **gauges})
+
+
+def gang(name, *nodes, **fields):
+    members = [pod(f"{name}-{i}", node, cpu=1, gang=name, **fields) for i, node in enumerate(nodes)]
+    return [Gang(0, name, "queue", 2), *members]
+
+
+QUEUE = [Node(0, "node", {"cpu": 99, "memory": 99, "pods": 99}), Queue(0, "queue", {"cpu": 3})]
+FULL_QUEUE = [*QUEUE, *gang("g", "node", "node")]
+INTERLEAVED = [*gang("g", "node", ""), *gang("h", "", ""), *gang("h", "node", "node")]
+START = [NODE, Lease(0, 1, "a"), pod("first"), write("a"), pod("first", "node")]
+
+CORRECT = {
+    "gang completed late": [*QUEUE, *gang("g", "node", ""), *gang("g", "node", "node"), audit(pods=3)],
+    "gang waits for its queue": [*FULL_QUEUE, *gang("h", "", ""), audit(pods=3)],
+    "gang waits for a member": [*QUEUE, *gang("g", ""), audit()],
+    "room for both gangs": [*QUEUE, Queue(0, "queue", {"cpu": 4}), *INTERLEAVED],
+    "queue room reused": [*FULL_QUEUE, *gang("g", "node", deleted=True), *gang("h", "node", "node"), audit(pods=4)],
+    "exactly full": [pod("p", "node"), audit(pods=2)],
+    "room reused": [pod("first", "node", deleted=True), pod("p", "node", cpu=4)],
+    "bound pod updated": [pod("first", "node"), pod("p", "node")],
+    "pending pod too large": [pod("p", cpu=3, unschedulable=True), audit(pending=1)],
+    "node cordoned": [replace(NODE, cordoned=True), pod("p"), audit(pending=1)],
+    "node deleted": [replace(NODE, deleted=True), pod("p"), audit(pending=1, nodes=0)],
+    "takeover": [Lease(0, 2, "b"), write("b"), Exit(0, "a", 1, lease_disturbed=True)],
+    "signals": [Exit(0, "a", 0, SIGTERM), Exit(0, "b", -SIGKILL, SIGKILL)],
+}
+FAULTY = {
+    "half a gang": (checker.PARTIAL_GANG, [*QUEUE, *gang("g", "node", ""), audit(pods=2)]),
+    "half a gang in a full queue": (checker.PARTIAL_GANG, [*FULL_QUEUE, *gang("h", "node", ""), audit(pods=4)]),
+    "new work first": (checker.OVERTAKEN_GANG, [*QUEUE, *INTERLEAVED]),
+    "one gang too many": (checker.OVER_CAPABILITY, [*FULL_QUEUE, *gang("h", "node", "node")]),
+    "gang fits but pending": (checker.LOST_POD, [*QUEUE, *gang("g", "", ""), audit()]),
+    "cpu": (checker.OVERCOMMIT, [pod("p", "node", cpu=3)]),
+    "memory": (checker.OVERCOMMIT, [pod("p", "node", memory=3)]),
+    "pod slots": (checker.OVERCOMMIT, [pod(name, "node", cpu=1, memory=1) for name in "pq"]),
+    "gone by the end": (checker.OVERCOMMIT, [pod("p", "node", cpu=3), pod("first", deleted=True), audit()]),
+    "after takeover": (checker.DEPOSED_WRITE, [Lease(0, 2, "b"), write("a")]),
+    "after release": (checker.DEPOSED_WRITE, [Lease(0, 2, ""), write("a")]),
+    "after a delayed renewal response": (checker.DEPOSED_WRITE, [Lease(0, 3, "b"), Lease(0, 2, "a"), write("a")]),
+    "from the standby": (checker.DEPOSED_WRITE, [write("b")]),
+    "fits but pending": (checker.LOST_POD, [pod("p"), audit(pending=1)]),
+    "in no queue": (checker.LOST_POD, [pod("p", cpu=3), audit()]),
+    "still assumed": (checker.LEAKED_ASSUMPTION, [audit(assumed_pods=1)]),
+    "extra pod": (checker.STALE_CACHE, [audit(pods=2)]),
+    "extra queued pod": (checker.STALE_CACHE, [audit(pending=1)]),
+    "missing node": (checker.STALE_CACHE, [audit(nodes=0)]),
+    "late patch": (checker.STALE_CONDITION, [pod("first", "node", unschedulable=True)]),
+    "no metrics": (checker.NO_LEADER, [Audit(0, "", {})]),
+    "undisturbed leader exits": (checker.CRASH, [Exit(0, "a", 1)]),
+    "standby exits": (checker.CRASH, [Exit(0, "b", 1, lease_disturbed=True)]),
+    "unprompted clean exit": (checker.CRASH, [Exit(0, "a", 0)]),
+    "SIGTERM ignored": (checker.CRASH, [Exit(0, "a", -SIGKILL, SIGTERM)]),
+    "unhandled exception": (checker.CRASH, [Unhandled(0, "a", "Exception in callback")]),
+}
+
+
+@pytest.mark.parametrize("records", CORRECT.values(), ids=CORRECT.keys())
+def test_a_correct_history_has_no_violation(records):
+    assert checker.check([*START, *records]) == []
+
+
+@pytest.mark.parametrize(("name", "records"), FAULTY.values(), ids=FAULTY.keys())
+def test_a_faulty_history_fails_exactly_one_check(name, records):
+    assert [violation.check for violation in checker.check([*START, *records])] == [name]
+
+
+def test_every_check_has_a_negative_control():
+    assert {name for name, _ in FAULTY.values()} == set(checker.CHECKS)
+
+
+def test_the_harness_does_not_import_the_scheduler():
+    script = "import sys, e2e.chaos.__main__; print('scheduler' in sys.modules)"
+    assert subprocess.check_output([sys.executable, "-c", script], cwd=Path(__file__).parents[2]) == b"False\n"

@@ -1,0 +1,173 @@
+"""No write leaves after the lease is lost, wherever it was waiting. See test_http2 for the waits of HTTP/2."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+import select
+import socket
+import ssl
+
+import pytest
+import trustme
+import uvloop
+
+from scheduler.api.objects import ObjectMeta, ObjectReference, PersistentVolume, PersistentVolumeClaim, PodCondition
+from scheduler.client.auth import Connection
+from scheduler.client.dispatcher import Dispatcher, WriteSettings
+from scheduler.client.errors import ApiError, NotLeadingError, TransportError
+from scheduler.client.fencing import WriteFence
+from scheduler.client.interface import Event
+from scheduler.client.limiter import RateLimiter
+from scheduler.client.transport.dialer import Dialer
+from scheduler.client.transport.session import Session
+from tests.fakes.apiserver import no_answer, pod, reply, status
+from tests.fakes.h2server import Http2Server
+
+POD = "/api/v1/namespaces/ns/pods/a"
+CONDITION = PodCondition(type="PodScheduled", status="False")
+
+
+class Lease:
+    """A write window that the test sets, and its fence."""
+
+    def __init__(self):
+        self.window = 10.0
+        self.rejected = []
+        self.fence = WriteFence(lambda: self.window, on_rejected=lambda: self.rejected.append(True))
+
+    def after(self, step, window=0.0):
+        """Wrap a coroutine function so that the window has shrunk when it returns."""
+
+        async def wrapped(*args, **options):
+            result = await step(*args, **options)
+            self.window = window
+            return result
+
+        return wrapped
+
+
+@pytest.fixture
+def lease():
+    return Lease()
+
+
+@pytest.fixture
+async def fenced(server, lease):
+    async with Session(server.connection, qps=0, fence=lease.fence) as session:
+        yield session
+
+
+@pytest.fixture
+async def http2(lease):
+    authority, tls = trustme.CA(), ssl.create_default_context()
+    authority.configure_trust(tls)
+    tls.set_alpn_protocols(["h2"])
+    async with (
+        Http2Server(authority.issue_cert("127.0.0.1")) as server,
+        Session(Connection(server.url, tls, multiplexed=tls), qps=0, fence=lease.fence) as session,
+    ):
+        yield server, session
+
+
+@pytest.mark.parametrize(("window", "sent"), [(10.0, 8), (0.0, 0)], ids=["leading", "deposed"])
+async def test_writes_of_every_kind_that_wait_for_slots_and_the_limiter(server, lease, monkeypatch, window, sent):
+    server.on("GET", POD, reply(pod("a", 1)))
+    monkeypatch.setattr(RateLimiter, "reserve", lambda self, now: 0.01)
+    monkeypatch.setattr(RateLimiter, "pause", lease.after(RateLimiter.pause, window))
+    async with Session(server.connection, fence=lease.fence) as session:
+        writer = Dispatcher(session, settings=WriteSettings(concurrency=4, reserved_for_binds=0))
+        writer.patch_pod_status("ns", "b", "uid-b", conditions=[CONDITION])
+        writer.create_event(Event("e", "ns", "", "", "", "", "", ObjectReference(), "Normal"))
+        await asyncio.gather(
+            writer.bind("ns", "a", "uid-a", "n"),
+            writer.delete_pod("ns", "a", "uid-a"),
+            writer.set_pod_condition("ns", "a", "uid-a", CONDITION),
+            writer.annotate_pod("ns", "a", "uid-a", lambda present: {"a": "b"}),
+            writer.update_volume(PersistentVolume(metadata=ObjectMeta(name="v"))),
+            writer.update_claim(PersistentVolumeClaim(metadata=ObjectMeta(name="c", namespace="ns"))),
+            return_exceptions=True,
+        )
+        assert await writer.drain(5.0)
+    assert len(server.requests) - len(server.seen("GET")) == sent
+    assert len(lease.rejected) == 8 - sent  # none was retried
+
+
+async def test_a_write_that_waits_for_credentials(server, lease):
+    connection = Connection(server.url, authorize=lease.after(server.connection.authorize))
+    async with Session(connection, fence=lease.fence) as session:
+        with pytest.raises(NotLeadingError):
+            await session.request("DELETE", POD)
+    assert server.requests == []
+
+
+async def test_a_write_that_waits_for_a_connection(server, fenced, http2, lease, monkeypatch):
+    monkeypatch.setattr(Dialer, "open", lease.after(Dialer.open))
+    for session in (fenced, http2[1]):
+        lease.window = 10.0
+        with pytest.raises(NotLeadingError):
+            await session.request("DELETE", POD)
+    assert (server.requests, http2[0].requests) == ([], 0)
+    assert await lease.fence.wait_until_quiet(0)
+
+
+async def test_a_write_without_a_task(http2, lease):
+    (server, session), responses = http2, asyncio.Queue()
+    await session.request("GET", POD)
+    assert session.begin("POST", POD, body=b"{}", heard=responses.put_nowait)
+    assert (await responses.get()).status == 200
+    assert session.begin("POST", POD, body=b"{}", heard=responses.put_nowait)
+    lease.window = 0.0
+    assert not session.begin("POST", POD, body=b"{}", heard=responses.put_nowait)
+    assert await responses.get() is None
+    assert server.requests == 2
+    assert await lease.fence.wait_until_quiet(0)
+
+
+@pytest.mark.parametrize(
+    "response",
+    [status(401), status(429, headers={"Retry-After": "0"}), status(504), no_answer()],
+    ids=["401", "429", "504", "cut"],
+)
+async def test_a_bind_is_not_retried_after_the_loss(server, fenced, lease, response):
+    server.on("POST", POD + "/binding", lease.after(response))
+    server.on("GET", POD, reply(pod("a", 1)))
+    with pytest.raises(NotLeadingError):
+        await Dispatcher(fenced).bind("ns", "a", "uid-a", "n")
+    assert len(server.seen("POST")) == 1
+
+
+@pytest.mark.parametrize(
+    ("before", "at_send", "expected"), [(10, 10, "8500ms"), (10, 6, "5100ms"), (math.inf, math.inf, "30000ms")]
+)
+async def test_the_server_side_timeout_ends_before_the_lease(
+    server, fenced, lease, monkeypatch, before, at_send, expected
+):
+    lease.window = before
+    monkeypatch.setattr(Dialer, "open", lease.after(Dialer.open, at_send))
+    server.on("DELETE", POD, reply({}))
+    await fenced.request("DELETE", POD + "?a=b")
+    assert [request.query for request in server.requests] == [{"a": "b", "timeout": expected}]
+
+
+@pytest.mark.parametrize(("response", "quiet"), [(status(409), True), (status(504), False), (no_answer(), False)])
+async def test_a_write_with_an_unknown_outcome_may_still_land(server, fenced, lease, response, quiet):
+    server.on("POST", POD, response)
+    with pytest.raises((ApiError, TransportError)):
+        await fenced.request("POST", POD, body=b"{}")
+    assert await lease.fence.wait_until_quiet(0) is quiet
+
+
+def test_uvloop_writes_at_once():
+    """Before 0.23 it wrote at the end of the loop iteration, long after the permit was checked."""
+
+    async def readable():
+        near, far = socket.socketpair()
+        with far:
+            transport, _ = await asyncio.get_running_loop().create_connection(asyncio.Protocol, sock=near)
+            transport.write(b"x")
+            ready, _, _ = select.select([far], [], [], 0)
+            transport.close()
+            return bool(ready)
+
+    assert uvloop.run(readable())

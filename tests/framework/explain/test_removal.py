@@ -1,0 +1,25 @@
+"""The suggestion to remove pods."""
+
+from __future__ import annotations
+
+from scheduler.framework.explain.removal import removal
+from tests.builders import info, pod
+
+
+def there(name, on="a", priority=0):
+    return pod(name).on(on).priority(priority)
+
+
+def test_whom_and_where_and_how_important() -> None:
+    one = removal([info(there("x", priority=3))], solves=())
+    assert one.sentence(["a"]) == "default/x gone from a (1 pod of priority 3) opens a"
+    two = removal([info(there("x", priority=3)), info(there("y", "b"))], solves=())
+    assert two.sentence(["a", "b"]) == (
+        "default/x and default/y gone from a and b (2 pods of priority 3 at most) open a and b"
+    )
+
+
+def test_more_pods_cost_more() -> None:
+    pods = [info(there(f"p{number}")) for number in range(3)]
+    costs = [removal(pods[:number], solves=()).cost for number in (1, 2, 3)]
+    assert costs == sorted(set(costs))

@@ -1,0 +1,5 @@
+"""Shared fixtures."""
+
+from tests.fakes.volcano_status import no_coalescing
+
+__all__ = ["no_coalescing"]

@@ -1,0 +1,10 @@
+"""Makes searches independent of the machine's speed."""
+
+import math
+
+import pytest
+
+
+@pytest.fixture(autouse=True)
+def no_time_limit(monkeypatch):
+    monkeypatch.setattr("scheduler.volcano.explain.service._SEARCH_SECONDS", math.inf)

@@ -1,0 +1,49 @@
+"""PodGroups for pods that have none."""
+
+import pytest
+
+from scheduler.api import volcano as api
+from scheduler.api.decode import decode_as
+from scheduler.api.pod import Pod
+from scheduler.volcano.status.manifests import group_for, min_resources
+
+
+def pod(**meta):
+    resources = {"requests": {"cpu": "500m", "memory": "1Gi", "a.io/gpu": "1"}, "limits": {"memory": "1536Mi"}}
+    spec = {"containers": [{"resources": resources}], "overhead": {"cpu": "10m"}, "priorityClassName": "high"}
+    return decode_as(Pod, {"metadata": {"namespace": "ns", "name": "p", "uid": "u", **meta}, "spec": spec})
+
+
+def test_bare_pod_owns_a_group_of_one():
+    group = group_for(pod())
+    assert group["metadata"]["name"] == "podgroup-u"
+    assert group["metadata"]["ownerReferences"][0]["kind"] == "Pod"
+    assert group["spec"].items() >= {"minMember": 1, "queue": "default", "priorityClassName": "high"}.items()
+
+
+def test_group_inherits_from_the_controller_and_the_pod():
+    owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "rs", "uid": "o", "controller": True}
+    annotations = {api.QUEUE_NAME: "q", api.PREEMPTABLE: "false", api.TOPOLOGY_TIER: "1"}
+    inherited = {api.GROUP_MIN_MEMBER: "3", api.SLA_WAITING_TIME: "1m", "other": "x"}
+    group = group_for(pod(ownerReferences=[owner], annotations=annotations), inherited)
+    assert group["metadata"]["name"] == "podgroup-o"
+    assert group["metadata"]["ownerReferences"] == [owner]
+    assert set(group["metadata"]["annotations"]) == {api.SLA_WAITING_TIME, api.PREEMPTABLE, api.SCHEDULER_NAME}
+    assert group["spec"].items() >= {"minMember": 3, "queue": "q", "networkTopology": {"mode": "hard"}}.items()
+
+
+@pytest.mark.parametrize("size", ["", "-1", "two", "1.5", "9" * 10])
+def test_invalid_size_is_rejected(size):
+    with pytest.raises(ValueError, match="group-min-member must be a number"):
+        group_for(pod(), {api.GROUP_MIN_MEMBER: size})
+
+
+def test_min_resources_use_the_names_of_quotas():
+    requests = {"cpu": "1530m", "memory": "3Gi", "a.io/gpu": "3"}
+    assert min_resources([(pod(), 2), (pod(), 1)]) == {
+        **requests,
+        **{f"requests.{name}": amount for name, amount in requests.items()},
+        "limits.memory": "4608Mi",
+        "pods": "3",
+        "count/pods": "3",
+    }

@@ -1,0 +1,45 @@
+"""Victims are evicted as Volcano does it, and only once."""
+
+from tests.cycle.group.rig import member, preempting_rig
+
+
+async def test_a_victim_gets_conditions_and_an_event():
+    rig = preempting_rig()
+    await rig.turn()
+    assert [(one.type, one.status, one.reason) for one in rig.pod("low0").status.conditions] == [
+        ("Ready", "False", "Evict"),
+        ("DisruptionTarget", "True", "PreemptionByScheduler"),
+    ]
+    assert rig.notes("Evict") == ["Pod is evicted, because of preempt"]
+
+
+async def test_an_eviction_in_flight_is_not_repeated():
+    rig = preempting_rig()
+    await rig.turn()
+    result = await rig.runner.step()
+    await rig.scheduler.settle()
+    assert (result.evictions, rig.writer.deleted, rig.bound()) == ({}, ["low0"], {"low0"})
+    rig.delete(member("low", 0))
+    await rig.turn()
+    assert (rig.bound(), rig.runner.evicting) == ({"g0", "g1"}, set())
+
+
+async def test_a_failed_eviction_is_retried():
+    rig = preempting_rig()
+    rig.writer.failing.add("low0")
+    await rig.turn()
+    assert rig.runner.retries.reason("default/g") == "evicting pod default/low0 failed: denied"
+    rig.writer.failing.clear()
+    await rig.turn()
+    assert rig.writer.deleted == ["low0"]
+
+
+async def test_only_a_successful_eviction_is_logged_with_its_group(caplog):
+    caplog.set_level("INFO")
+    rig = preempting_rig()
+    rig.writer.failing.add("low0")
+    await rig.turn()
+    assert "evicted pod" not in caplog.text
+    rig.writer.failing.clear()
+    await rig.turn()
+    assert f"Group default/g evicted pod default/low0 on node {rig.pod('low0').spec.node_name} (preempt)" in caplog.text
