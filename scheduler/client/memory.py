@@ -102,20 +102,22 @@ class MemoryCluster(Source, EventSink):
         """Create or replace an object, and return the stored copy.
 
         Like the API server, this assigns a resource version and fills in a missing UID, creation timestamp and
-        namespace ("default").
+        namespace ("default"). An update keeps the UID and the creation timestamp.
         """
         resource = resource_for(type(obj))
         meta = obj.metadata
         namespace = (meta.namespace or "default") if resource.namespaced else ""
         old = self.get(resource, namespace, meta.name)
+        updated = old.metadata if old is not None and meta.uid in ("", old.metadata.uid) else None
         self._version += 1
         stored: T = msgspec.structs.replace(
             obj,  # type: ignore[type-var]  # every kind is a struct; the protocol can't say so
             metadata=msgspec.structs.replace(
                 meta,
                 namespace=namespace,
-                uid=meta.uid or (old.metadata.uid if old is not None else str(uuid.uuid4())),
-                creation_timestamp=meta.creation_timestamp or self._timestamp(),
+                uid=meta.uid or (updated.uid if updated else str(uuid.uuid4())),
+                creation_timestamp=meta.creation_timestamp
+                or (updated.creation_timestamp if updated else self._timestamp()),
                 resource_version=str(self._version),
             ),
         )

@@ -7,6 +7,7 @@ node), "evictions", "phases" (of every PodGroup) and "scores" (pod to node to to
 from __future__ import annotations
 
 import asyncio
+import time
 from random import Random
 from typing import TYPE_CHECKING, Any
 
@@ -30,7 +31,8 @@ def run_case(
     conf: str, objects: Iterable[Any], registry: Mapping[str, Factory], gates: FeatureGates, metrics: SchedulerMetrics
 ) -> dict[str, Any]:
     """Return the decisions that passed the final check. Raises ConfigError, or ValueError for an invalid object."""
-    cluster = MemoryCluster(objects)
+    now = time.time()  # Age breaks ties, so all objects without a creation timestamp get the same one.
+    cluster = MemoryCluster(objects, now=lambda: now)
     scheduler = assemble(
         default_config(feature_gates=gates),
         registry=registry,

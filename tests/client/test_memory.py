@@ -50,6 +50,13 @@ def test_objects_get_what_the_api_server_gives_them():
     assert cluster.list(PODS) == [stored]
 
 
+def test_only_a_new_object_gets_a_new_creation_timestamp():
+    seconds = iter(range(3))
+    cluster = MemoryCluster(now=lambda: NOON + next(seconds))
+    stamps = [cluster.put(pod(uid=uid)).metadata.creation_timestamp for uid in ("u1", "u1", "", "u2")]
+    assert stamps == ["2027-01-15T08:00:00Z"] * 3 + ["2027-01-15T08:00:01Z"]
+
+
 def test_a_replaced_object_keeps_its_uid():
     cluster = MemoryCluster()
     first = cluster.put(Pod(metadata=ObjectMeta(name="a")))

@@ -2,6 +2,7 @@
 
 import asyncio
 import random
+import time
 from concurrent.futures import Future
 from contextlib import asynccontextmanager
 
@@ -74,7 +75,8 @@ class GroupRig(Rig):
     """Has nodes n0, n1, ... with the given CPUs, the queue "default" and the PriorityClass "high"."""
 
     def __init__(self, *cpus, conf=CONF):
-        self.cluster, self.clock = MemoryCluster(), Clock()
+        started = time.time()  # Age breaks ties, so all objects get one creation timestamp.
+        self.cluster, self.clock = MemoryCluster(now=lambda: started), Clock()
         self.writer = Writer(self.cluster)
         gates, parsed = FeatureGates.parse(), parse_conf(conf, "test")
         common = {"gates": gates, "writer": self.writer, "clock": self.clock, "random_source": random.Random(7)}
