@@ -22,6 +22,7 @@ __all__ = [
     "CSI_NODES",
     "CSI_STORAGE_CAPACITIES",
     "DEVICE_CLASSES",
+    "DEVICE_TAINT_RULES",
     "NAMESPACES",
     "NODES",
     "PERSISTENT_VOLUMES",
@@ -32,6 +33,7 @@ __all__ = [
     "REPLICATION_CONTROLLERS",
     "REPLICA_SETS",
     "RESOURCE_CLAIMS",
+    "RESOURCE_CLAIM_TEMPLATES",
     "RESOURCE_SLICES",
     "SERVICES",
     "STATEFUL_SETS",
@@ -155,3 +157,5 @@ VOLUME_ATTACHMENTS = resource(objects.VolumeAttachment)
 RESOURCE_CLAIMS = resource(objects.ResourceClaim)
 RESOURCE_SLICES = resource(objects.ResourceSlice)
 DEVICE_CLASSES = resource(objects.DeviceClass)
+DEVICE_TAINT_RULES = resource(objects.DeviceTaintRule)
+RESOURCE_CLAIM_TEMPLATES = resource(objects.ResourceClaimTemplate)
