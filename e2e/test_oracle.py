@@ -129,6 +129,39 @@ def test_the_binding_cycle_of_a_pod_without_volumes_binds_it():
     assert bound == {"node": "a", "code": "Success", "writes": ["bind default/p to a"]}
 
 
+def device_object(kind: str, name: str, spec: dict[str, Any], **more: Any) -> dict[str, Any]:
+    metadata = {"name": name, "namespace": "default"} if kind == "ResourceClaim" else {"name": name}
+    return {"apiVersion": "resource.k8s.io/v1", "kind": kind, "metadata": metadata, "spec": spec, **more}
+
+
+GPUS = device_object("DeviceClass", "gpus", {"extendedResourceName": "example.com/gpu"})
+POOL = {"name": "a", "generation": 1, "resourceSliceCount": 1}
+SLICE = device_object("ResourceSlice", "a", {"driver": "d", "pool": POOL, "nodeName": "a", "devices": [{"name": "g"}]})
+
+
+def test_the_claim_for_extended_resources_is_reported_although_it_does_not_exist_yet():
+    held = answer(pod(requests={"example.com/gpu": "1"}), node("a"), GPUS, SLICE)["reserve"]["a"]
+    result = {"request": "container-0-request-0", "driver": "d", "pool": "a", "device": "g"}
+    assert held["claims"]["<extended-resources>"]["devices"]["results"] == [result]
+    assert held["devices"] == ["d/a/g"]
+
+
+def test_slices_and_claims_cause_events():
+    claim = device_object("ResourceClaim", "unused", {})
+    heard = answer(pod(), node("a"), events=[{"old": None, "new": item} for item in (SLICE, claim)])["hints"]
+    assert [event[0]["hints"] for event in heard] == [{"DynamicResources": "Queue"}, {"DynamicResources": "QueueSkip"}]
+
+
+def test_listing_preemption_candidates_does_not_deallocate_a_claim():
+    """NodeResourcesFit rejects the node first, so only preemption finds that the claim is unavailable there."""
+    elsewhere = {"nodeSelectorTerms": [{"matchExpressions": [{"key": "nosuch", "operator": "Exists"}]}]}
+    claim = device_object("ResourceClaim", "gpu", {}, status={"allocation": {"nodeSelector": elsewhere}})
+    target = pod(requests={"cpu": "4"}, priority=1, resourceClaims=[{"name": "gpu", "resourceClaimName": "gpu"}])
+    victim = pod("victim", requests={"cpu": "4"}, nodeName="a")
+    assert "deallocatedClaims" not in answer(target, node("a"), victim, claim)["postfilter"]
+    assert answer(target, node("a"), claim)["postfilter"]["deallocatedClaims"] == ["default/gpu"]
+
+
 @pytest.mark.parametrize("profile", expected.PROFILES)
 def test_schedule_pod_itself_agrees_with_the_steps_that_the_oracle_takes(profile: str):
     cases = b"\n".join(expected.generate(profile, 15, seed=3))
@@ -155,9 +188,11 @@ def test_the_same_cases_get_the_same_decisions():
     assert expected.decide(cases) == expected.decide(cases)
 
 
-def test_cases_are_objects_that_the_api_server_accepts():
-    cases = b"\n".join(expected.generate("mixed", 40, seed=2))
-    run = subprocess.run([tools.binary("oracle"), "-validate"], input=cases, stdout=subprocess.PIPE, check=True)
+@pytest.mark.parametrize("profile", ["mixed", "dra"])
+def test_cases_are_objects_that_the_api_server_accepts(profile: str):
+    cases = b"\n".join(expected.generate(profile, 60, seed=2))
+    command = [tools.binary("oracle"), "-validate", "-feature-gates", "TaintTolerationComparisonOperators=true"]
+    run = subprocess.run(command, input=cases, stdout=subprocess.PIPE, check=True)
     assert [line for line in map(json.loads, run.stdout.splitlines()) if line["problems"]] == []
 
 

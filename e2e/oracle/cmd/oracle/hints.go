@@ -134,6 +134,10 @@ func resourceOf(o apiruntime.Object) fwk.EventResource {
 		return fwk.StorageClass
 	case *resourceapi.DeviceClass:
 		return fwk.DeviceClass
+	case *resourceapi.ResourceClaim:
+		return fwk.ResourceClaim
+	case *resourceapi.ResourceSlice:
+		return fwk.ResourceSlice
 	default:
 		return "none"
 	}

@@ -52,7 +52,11 @@ func (o *oneRun) candidates(state fwk.CycleState, diag framework.Diagnosis) []pr
 	if err != nil {
 		return nil
 	}
-	cands, _, _ := dp.Evaluator.DryRunPreemption(o.ctx, state, o.pod, nodes, pdbs, 0, int32(len(nodes)))
+	// DynamicResources shares its state between clones and notes in it which claims
+	// to deallocate, so this extra dry run needs a state of its own.
+	own := newState()
+	o.fw.RunPreFilterPlugins(o.ctx, own, o.pod)
+	cands, _, _ := dp.Evaluator.DryRunPreemption(o.ctx, own, o.pod, nodes, pdbs, 0, int32(len(nodes)))
 	return cands
 }
 
