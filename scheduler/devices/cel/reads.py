@@ -1,0 +1,51 @@
+"""Finds the names of the attributes and capacities that an expression can read."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from scheduler.devices.cel.syntax import Node
+
+# How many lookups lie between a value and a single attribute or capacity.
+_OTHER, _NAMES, _DOMAINS = 0, 1, 2
+_DEVICE: Final = {"device.attributes": _DOMAINS, "device.capacity": _DOMAINS}
+
+
+def names_read(root: Node) -> frozenset[str] | None:
+    """Return the unqualified names that the checked expression can read, or None if it may read any.
+
+    The names are known if the device's maps are only ever bound to variables, or looked into with constant names.
+    """
+    names: set[str | None] = set()
+    if _depth(root, _DEVICE, names) != _OTHER or None in names:
+        return None
+    return frozenset(name for name in names if name is not None)
+
+
+def _depth(node: Node, scope: Mapping[str, int], names: set[str | None]) -> int:
+    """Add what the node reads to `names`, None standing for anything, and return the depth of its value."""
+    if node.kind == "variable":
+        return scope.get(node.name.lstrip("."), _OTHER)
+    if node.is_binding:
+        return _depth(node.args[4], {**scope, node.name: _depth(node.args[1], scope, names)}, names)
+    # A loop variable that shadows a map is taken for that map, which only adds names.
+    depths = [_depth(arg, scope, names) for arg in node.args]
+    if not any(depths):
+        return _OTHER
+    function = node.name if node.kind == "call" else None
+    key: str | int | None = None
+    if node.kind in ("select", "has"):
+        key = node.name
+    elif function in ("_[_]", "_[?_]", "_?._") and depths[1] == _OTHER:
+        key = node.args[1].literal
+        if depths[0] == _DOMAINS:
+            return _NAMES
+    elif function == "@in" and depths == [_OTHER, _NAMES]:
+        key = node.args[0].literal
+    if key is not None and depths[0] == _DOMAINS:
+        return _OTHER if node.kind == "has" else _NAMES
+    names.add(key if isinstance(key, str) else None)
+    return _OTHER
