@@ -17,7 +17,7 @@ from tests.cycle.rig import PROFILE, Rig
 ZONE = "topology.kubernetes.io/zone"
 DAMAGES = {
     "quantity": lambda builder: builder.cpu("many"),
-    "time": lambda builder: builder.set("metadata.creationTimestamp", "yesterday"),
+    "time": lambda builder: builder.set("status.startTime", "yesterday"),
     "type": lambda builder: builder.set("spec.containers", 3),
 }
 damages = pytest.mark.parametrize("damage", DAMAGES.values(), ids=DAMAGES)
