@@ -53,6 +53,7 @@ class ObjectMeta(Model, frozen=True, kw_only=True):
     deletion_timestamp: str | None = None
     owner_references: tuple[OwnerReference, ...] = ()
     generate_name: str = ""
+    finalizers: tuple[str, ...] = ()
 
 
 class LabelSelectorRequirement(Model, frozen=True, kw_only=True):

@@ -9,6 +9,8 @@ from typing import TYPE_CHECKING
 import msgspec
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from scheduler.cache.pods import PodInfo
     from scheduler.framework.cycle import Cycle
 
@@ -44,3 +46,11 @@ class Participant(abc.ABC):
     @abc.abstractmethod
     def revert(self, operation: Operation) -> None:
         """Undo `apply`."""
+
+
+class GroupPostFilter(abc.ABC):
+    """A plugin that can hold something for the members of a group beyond an attempt, such as allocated devices."""
+
+    @abc.abstractmethod
+    def group_post_filter(self, pods: Sequence[PodInfo]) -> None:
+        """Release what is held for the pending members of a group that a search could not place."""

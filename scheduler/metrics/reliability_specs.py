@@ -44,6 +44,12 @@ WRITES_FENCED = Spec(
     "ALPHA",
     "Number of writes that were dropped because this process did not hold the lease.",
 )
+DEVICE_CONFLICTS = Spec(
+    "berth_device_conflicts_total",
+    "ALPHA",
+    "Number of allocations seen that use a device, capacity or counter that other claims had used up, by driver.",
+    labels=("driver",),
+)
 PREEMPTION_BACKOFFS = Spec(
     "berth_preemption_backoffs_total",
     "ALPHA",

@@ -203,6 +203,7 @@ class SchedulerMetrics:
         self.cache_staleness = self._gauge(reliability_specs.CACHE_STALENESS)
         self.cache_repairs = self._counter(reliability_specs.CACHE_REPAIRS)
         self.writes_fenced = self._counter(reliability_specs.WRITES_FENCED)
+        self.device_conflicts = self._counter(reliability_specs.DEVICE_CONFLICTS)
         self.preemption_backoffs = self._counter(reliability_specs.PREEMPTION_BACKOFFS)
 
     def _counter(self, spec: Spec, *, gate: str = "") -> Counter:

@@ -18,7 +18,7 @@ from scheduler.cycle.group.executor import PlanExecutor, filter_inputs
 from scheduler.cycle.group.holds import Holds
 from scheduler.cycle.group.retries import Retries
 from scheduler.cycle.group.trigger import PERIOD, Trigger
-from scheduler.framework.group import OperationKind
+from scheduler.framework.group import GroupPostFilter, OperationKind
 from scheduler.volcano.cache import JobCache
 from scheduler.volcano.engine import Engine
 from scheduler.volcano.eviction_loops import EvictionLoops
@@ -188,6 +188,7 @@ class VolcanoRunner:
         if result.plan is not None:
             self._execute(result)
             self._holds.update(self._held_pods(result))
+            self._post_filter(result)
             result.plan = None  # Its cycles are large.
             result.binds |= completed.binds
             self._publish(result)
@@ -242,6 +243,15 @@ class VolcanoRunner:
                     decisions.pop(operation.pod.key, None)
         if self._scheduler.on_tried is not None:
             self._scheduler.on_tried(len(result.binds))
+
+    def _post_filter(self, result: SessionResult) -> None:
+        """Let plugins release what they hold for the jobs that the session tried and could not place."""
+        plugins = [plugin for plugin in self.engine.profile.plugins.values() if isinstance(plugin, GroupPostFilter)]
+        for key, job in result.jobs.items():
+            if job.waiting and not job.deferred and self._pause_reason(key) is None:
+                pods = [task.pod for task in job.waiting if task.pod.uid not in self._holds.pods]
+                for plugin in plugins:
+                    plugin.group_post_filter(pods)
 
     def _held_pods(self, result: SessionResult) -> Iterator[PodInfo]:
         """Yield the placed members of pipelined gangs, with at least their job's priority."""

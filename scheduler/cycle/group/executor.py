@@ -11,6 +11,7 @@ from scheduler.concurrency.suspension import checkpoint
 from scheduler.cycle.group.binding import GroupBinding
 from scheduler.cycle.group.verify import verify
 from scheduler.cycle.outcome import Failure
+from scheduler.devices.usage import HOLDS
 from scheduler.framework.cycle import Cycle
 from scheduler.framework.group import OperationKind
 from scheduler.framework.names import POD_TOPOLOGY_SPREAD
@@ -39,7 +40,8 @@ _COUNTS_WAITING: Final = frozenset({POD_TOPOLOGY_SPREAD})
 def filter_inputs(state: ClusterState, profile: Profile, changes: Change = FILTERED) -> list[int]:
     """Return the versions of everything that a profile's filters read."""
     kinds = (state.objects.version(kind.key) for plugin in profile.plugins.values() for kind in plugin.watches)
-    return [state.nodes.log.end_of(int(changes)), state.namespaces_version, state.nominations.version, *kinds]
+    nodes, holds = state.nodes.log.end_of(int(changes)), state.objects.version(HOLDS)
+    return [nodes, holds, state.namespaces_version, state.nominations.version, *kinds]
 
 
 class _RejectedError(Exception):

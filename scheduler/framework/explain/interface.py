@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import abc
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, ClassVar, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, ClassVar, Final, NamedTuple
 
 if TYPE_CHECKING:
     import numpy as np
@@ -72,6 +72,11 @@ class FilterExplainer:
     def node_variants(self, survey: Survey, like: Sequence[Node], most_common: bool) -> Iterable[NodeVariant]:
         """Return variants to try of a new node like `like[0]`. `like` has a node of that type from each zone."""
         del survey, like, most_common
+        return ()
+
+    def node_objects(self, survey: Survey, like: Node, new: Node) -> Iterable[tuple[str, Any]]:
+        """Return the (kind, object) pairs that would come with a `new` node of the same type as `like`."""
+        del survey, like, new
         return ()
 
 

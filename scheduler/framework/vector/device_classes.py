@@ -2,20 +2,16 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
+
+from scheduler.devices.classes import IMPLICIT_PREFIX as IMPLICIT_PREFIX
+from scheduler.devices.classes import KIND as KIND
+from scheduler.devices.classes import class_for
 
 if TYPE_CHECKING:
     from scheduler.cache.objects import ObjectStore
 
-KIND: Final = "DeviceClass"
-IMPLICIT_PREFIX: Final = "deviceclass.resource.kubernetes.io/"
-
 
 def is_backed(resource: str, objects: ObjectStore) -> bool:
-    """Whether a DeviceClass stands for the resource, by its extendedResourceName or by its own name.
-
-    Source: k8s.io/dynamic-resource-allocation/deviceclass/extendedresourcecache.
-    """
-    if resource.startswith(IMPLICIT_PREFIX):
-        return objects.get(KIND, "", resource.removeprefix(IMPLICIT_PREFIX)) is not None
-    return any(each.spec.extended_resource_name == resource for each in objects.all(KIND))
+    """Return whether a DeviceClass backs the resource, by its extendedResourceName or by its own name."""
+    return class_for(resource, objects) is not None

@@ -75,11 +75,11 @@ class DefaultPreemptionExplainer(PreemptionExplainer):
 def _failure_before(plugin: DefaultPreemption, profile: Profile, cycle: Cycle) -> Status | None:
     """Return the device plugin's failure if it runs before preemption and so prevents it.
 
-    The call has no side effects, because the plugin has nothing to release. It fails for pods that an earlier PreFilter
-    plugin rejected.
+    It fails for pods that an earlier PreFilter plugin rejected. Only then is it called, because otherwise it may
+    deallocate a claim.
     """
     for one in profile.post_filter[: profile.post_filter.index(plugin)]:
-        if one.name == names.DYNAMIC_RESOURCES:
+        if one.name == names.DYNAMIC_RESOURCES and one.name not in cycle.data:
             status = one.post_filter(cycle).status
             return None if status.rejected else status.by(one.name)
     return None

@@ -1,16 +1,22 @@
-"""A partial DynamicResources: pods without devices pass, and all others are rejected with a reason."""
+"""The DynamicResources plugin: allocates devices to a pod's claims and to its extended resources."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final
 
+import msgspec
 import numpy as np
 
-from scheduler.api.kinds import built_in
-from scheduler.api.requests import incoming_requests
-from scheduler.api.resource_names import is_extended
+from scheduler.cache.state import ClusterState
+from scheduler.client.memory import MemoryCluster, MemoryWriter
+from scheduler.config.args.dynamic_resources import DynamicResourcesArgs
+from scheduler.config.features import FeatureGates
+from scheduler.devices.requests import AllocationError, claim_key
+from scheduler.devices.state import devices_of
 from scheduler.framework import names
-from scheduler.framework.events import ActionType, EventHint, EventResource
+from scheduler.framework.arithmetic import normalize
+from scheduler.framework.group import GroupPostFilter
+from scheduler.framework.handle import Handle
 from scheduler.framework.interface import (
     EnqueueExtensions,
     FilterPlugin,
@@ -23,55 +29,43 @@ from scheduler.framework.interface import (
     ScorePlugin,
 )
 from scheduler.framework.status import SKIP, PluginError, Status, error, unresolvable, unschedulable
-from scheduler.framework.vector import device_classes
-from scheduler.version import __version__
+from scheduler.plugins.dynamic_resources import extended, kinds
+from scheduler.plugins.dynamic_resources.budget import Budgets
+from scheduler.plugins.dynamic_resources.claim_client import ClaimClient
+from scheduler.plugins.dynamic_resources.claims import ClaimError, claims_of, consumers
+from scheduler.plugins.dynamic_resources.cleanup import Cleanup
+from scheduler.plugins.dynamic_resources.demand import demand_of
+from scheduler.plugins.dynamic_resources.duplicates import DuplicateReporter
+from scheduler.plugins.dynamic_resources.evaluation import Evaluation
+from scheduler.plugins.dynamic_resources.extended import device_resources
+from scheduler.plugins.dynamic_resources.hints import DeviceHints
+from scheduler.plugins.dynamic_resources.holds import Holds
+from scheduler.plugins.dynamic_resources.prebind import PreBinder, Reservation
 
 if TYPE_CHECKING:
-    from collections.abc import Hashable, Sequence
+    from collections.abc import Callable, Hashable, Sequence
 
+    from scheduler.api.devices import AllocationResult
     from scheduler.cache.nodes import NodeView
     from scheduler.cache.objects import ObjectStore
     from scheduler.cache.pods import PodInfo
     from scheduler.cache.shapes import PodShape
     from scheduler.framework.cycle import Cycle
-    from scheduler.framework.handle import Handle
+    from scheduler.framework.events import EventHint
     from scheduler.framework.interface import Codes, Scores
 
 NAME: Final = names.DYNAMIC_RESOURCES
-
-_RELEASE: Final = __version__.rpartition(".")[0]
-_REFUSED: Final = 1
-_NOT_PREPARED: Final = 2
+_NOT_PREPARED: Final = "not found"
+"""kube-scheduler's error for an extension point that runs without PreFilter."""
 
 
-def device_resources(shape: PodShape) -> tuple[str, ...]:
-    """Return the requested resources that a DeviceClass could back."""
-    known: tuple[str, ...] | None = shape.common.get(NAME)
-    if known is None:
-        requests = incoming_requests(shape.pod)
-        known = shape.common[NAME] = tuple(
-            sorted(
-                name
-                for name, amount in requests.items()
-                if amount and (is_extended(name) or name.startswith(device_classes.IMPLICIT_PREFIX))
-            )
-        )
-    return known
+class Attempt(msgspec.Struct):
+    """The plugin's entry in `Cycle.data` for a pod that needs devices. For other pods the entry is None."""
 
-
-def refusal(shape: PodShape, objects: ObjectStore) -> Status | None:
-    """Return the rejection for a pod that needs devices, or None."""
-    claims = shape.pod.spec.resource_claims
-    if claims:
-        text = f'Berth {_RELEASE} does not place pods that use resourceclaims yet (claim "{claims[0].name}")'
-        return unresolvable(text)
-    for resource in device_resources(shape):
-        if device_classes.is_backed(resource, objects):
-            return unresolvable(
-                f"Berth {_RELEASE} does not place pods that use extended resources backed by a DeviceClass yet "
-                f'(resource "{resource}")'
-            )
-    return None
+    evaluation: Evaluation
+    reservation: Reservation | None = None
+    deallocating: list[str] = []
+    epoch: object = msgspec.field(default_factory=object)
 
 
 class DynamicResources(
@@ -83,87 +77,251 @@ class DynamicResources(
     ReservePlugin,
     PreBindPlugin,
     EnqueueExtensions,
+    GroupPostFilter,
 ):
-    """Source: pkg/scheduler/framework/plugins/dynamicresources/dynamicresources.go."""
+    """Source: pkg/scheduler/framework/plugins/dynamicresources/dynamicresources.go.
+
+    With `for_groups`, pods share a claim that is still being allocated, and a failed binding cycle keeps its
+    reservations until `group_post_filter`.
+    """
 
     name = NAME
-    watches = built_in("DeviceClass", optional=True)
+    watches = kinds.WATCHES
+    writes = kinds.WRITES
+    explainer_path = "scheduler.plugins.dynamic_resources.explain:DevicesExplainer"
     sees_labels = False
     hints_see_labels = False
+    feasible_only = True
     may_fail = True
+    normalizes = True
+    by_highest = True
     bounded = True
+    parallel = True
+
+    def __init__(
+        self, args: DynamicResourcesArgs | None = None, handle: Handle | None = None, *, for_groups: bool = False
+    ) -> None:
+        handle = handle or Handle(ClusterState(), MemoryWriter(MemoryCluster()), FeatureGates().enabled)
+        args = (args or DynamicResourcesArgs()).defaulted(FeatureGates())
+        assert args.filter_timeout is not None
+        assert args.binding_timeout is not None
+        self._objects = handle.state.objects
+        self._for_groups = for_groups
+        self._budgets = Budgets(args.filter_timeout.seconds)
+        self._binding_timeout = args.binding_timeout.seconds
+        self._holds = Holds(handle)
+        client = ClaimClient(handle)
+        self._binder = PreBinder(handle, client, self._binding_timeout)
+        self._cleanup = Cleanup(handle, client, self._holds)
+        if handle.recorders:  # All profiles share the indexes, so one reporter serves them all.
+            devices_of(handle.state).usage.on_stored = DuplicateReporter(handle, client).check
 
     def pre_enqueue(self, pod: PodInfo) -> Status | None:
-        """Admit every pod, so that a pod with claims gets a rejection message."""
-        del pod
+        """Gate a pod until all its claims exist."""
+        if not pod.shape.pod.spec.resource_claims:
+            return None
+        try:
+            claims_of(pod, self._objects)
+        except ClaimError as exc:
+            return refusal(pod.shape, self._objects) or unresolvable(str(exc))
         return None
 
-    def pre_filter(self, cycle: Cycle) -> Status:
-        """Reject pods that need devices and skip all others."""
-        cycle.data[NAME] = True
-        return refusal(cycle.shape, cycle.state.objects) or SKIP
+    def pre_filter(self, cycle: Cycle) -> Status | None:
+        """Collect the pod's claims, or skip a pod that needs no device."""
+        cycle.data[NAME] = None
+        try:
+            evaluation = self._evaluate(cycle)
+        except ClaimError as exc:
+            self._note_rejection(cycle)
+            return unresolvable(str(exc))
+        if evaluation is None:
+            return SKIP
+        cycle.data[NAME] = Attempt(evaluation)
+        return None
 
     def pre_filter_is_constant(self, cycle: Cycle) -> bool:
-        """Return True unless a DeviceClass could back a requested resource."""
-        return not device_resources(cycle.shape)
+        """Return True if the pod can never need a device."""
+        return not _may_need_devices(cycle.shape)
 
     def filter(self, cycle: Cycle, nodes: NodeView) -> Codes | None:
-        """Fail every node. This runs only if PreFilter is disabled, so that device requests are never ignored."""
-        refused = refusal(cycle.shape, cycle.state.objects) is not None
-        return np.full(len(nodes), _REFUSED if refused else _NOT_PREPARED, np.uint8)
+        """Return a `Verdict` for each node."""
+        if NAME not in cycle.data:
+            return np.ones(len(nodes), np.uint8)
+        attempt: Attempt | None = cycle.data[NAME]
+        if attempt is None:
+            return None
+        self._note_rejection(cycle)  # Reserve undoes this.
+        return attempt.evaluation.filter(nodes.indices).astype(np.uint8)
 
     def status(self, cycle: Cycle, code: int) -> Status:
-        """Return the rejection, or the error that PreFilter did not run."""
-        refused = refusal(cycle.shape, cycle.state.objects) if code == _REFUSED else None
-        return refused or error("not found")
+        """Return the status for a `Verdict`."""
+        attempt: Attempt | None = cycle.data.get(NAME)
+        return error(_NOT_PREPARED) if attempt is None else attempt.evaluation.status(code)
+
+    def can_fail(self, cycle: Cycle) -> bool:
+        """Return whether some node had an error, or PreFilter did not run."""
+        attempt: Attempt | None = cycle.data.get(NAME)
+        return NAME not in cycle.data or (attempt is not None and attempt.evaluation.failed)
 
     def epoch(self, cycle: Cycle) -> Hashable:
-        """Return the version of the DeviceClasses, if one could back a requested resource."""
-        return cycle.state.objects.version(device_classes.KIND) if device_resources(cycle.shape) else None
+        """Return a new value for each attempt that has alternatives to score. All other scores are 0."""
+        attempt: Attempt | None = cycle.data.get(NAME)
+        return None if attempt is None or attempt.evaluation.scores is None else attempt.epoch
 
     def epoch_is_constant(self, cycle: Cycle) -> bool:
-        """Return True unless a DeviceClass could back a requested resource."""
-        return not device_resources(cycle.shape)
+        """Return True unless the pod has claims."""
+        return not cycle.shape.pod.spec.resource_claims
 
     def post_filter(self, cycle: Cycle) -> PostFilterResult:
-        """Return Unschedulable, as there is no claim to deallocate, or an error if PreFilter did not run."""
-        return PostFilterResult(unschedulable() if NAME in cycle.data else error("not found"))
+        """Give up one allocation that keeps the pod off a node, or the claim that an earlier attempt left."""
+        if NAME not in cycle.data:
+            return PostFilterResult(error(_NOT_PREPARED))
+        attempt: Attempt | None = cycle.data[NAME]
+        if attempt is None:
+            return PostFilterResult(unschedulable())
+        for claim in attempt.evaluation.unusable.values():
+            if consumers(claim) <= {cycle.pod.uid}:
+                self._cleanup.give_up(claim, [cycle.pod])
+                attempt.deallocating.append(claim_key(claim))
+                return PostFilterResult(unschedulable("deallocation of ResourceClaim completed"))
+        if (leftover := attempt.evaluation.demand.leftover) is not None:
+            self._cleanup.give_up(leftover, [cycle.pod])
+            return PostFilterResult(unschedulable("deletion of ResourceClaim completed"))
+        return PostFilterResult(unschedulable())
+
+    def deallocating(self, cycle: Cycle) -> list[str]:
+        """Return the claims whose allocation PostFilter gave up, as "namespace/name"."""
+        attempt: Attempt | None = cycle.data.get(NAME)
+        return [] if attempt is None else attempt.deallocating
+
+    def group_post_filter(self, pods: Sequence[PodInfo]) -> None:
+        """Deallocate the claims that are reserved only for these pods, so that a waiting gang holds no device."""
+        waiting = {pod.uid: pod for pod in pods if pod.shape.pod.spec.resource_claims}
+        names = {(pod.namespace, name) for pod in waiting.values() for name in pod.claim_names.values() if name}
+        for claim in filter(None, (self._objects.get(kinds.CLAIMS.key, *name) for name in sorted(names))):
+            if (reserved := consumers(claim)) and reserved <= waiting.keys():
+                self._cleanup.give_up(claim, [waiting[uid] for uid in reserved])
 
     def score(self, cycle: Cycle, nodes: NodeView) -> Scores:
-        """Score every node 0. Raises PluginError if PreFilter did not run."""
+        """Score nodes by the `firstAvailable` alternatives that they offer. Raises PluginError without PreFilter."""
         if NAME not in cycle.data:
-            raise PluginError(f'running Score plugins: plugin "{NAME}" failed with: not found')
-        return np.zeros(len(nodes), np.int64)
+            raise PluginError(f'running Score plugins: plugin "{NAME}" failed with: {_NOT_PREPARED}')
+        attempt: Attempt | None = cycle.data[NAME]
+        scores = None if attempt is None else attempt.evaluation.scores
+        return np.zeros(len(nodes), np.int64) if scores is None else scores[nodes.indices]
 
     def score_key(self, cycle: Cycle) -> Hashable:
-        """Share one key among all pods that need no devices; no other pod reaches scoring."""
-        return None if device_resources(cycle.shape) else ()
+        """Share one key among all pods without claims."""
+        return None if cycle.shape.pod.spec.resource_claims else ()
+
+    def normalize(self, cycle: Cycle, scores: Scores) -> Scores:
+        """Scale the highest score to 100."""
+        del cycle
+        return normalize(scores)
+
+    def normalizer(self, cycle: Cycle) -> Callable[[Scores], Scores]:
+        """Return the normalization function, which is the same in every cycle."""
+        del cycle
+        return normalize
 
     def reserve(self, cycle: Cycle, node: str) -> Status | None:
-        """Do nothing: the pod has no devices."""
-        del cycle, node
+        """Choose the devices on the node, and hold them. It searches again, so a device is never chosen twice."""
+        attempt: Attempt | None = cycle.data.get(NAME)
+        if attempt is None:
+            return None if NAME in cycle.data or not _may_need_devices(cycle.shape) else error(_NOT_PREPARED)
+        row = cycle.state.nodes.rows[node]
+        try:
+            evaluation = self._evaluate(cycle)
+            new = None if evaluation is None else evaluation.allocate(row)
+        except (ClaimError, AllocationError) as exc:
+            return error(str(exc))
+        if evaluation is None or new is None:
+            return error("claim allocation not found for node")
+        self._holds.note_placement(cycle.pod.key)
+        holds = [(self._holds.join(claim), allocation) for claim, allocation in evaluation.demand.allocated]
+        holds += [(self._holds.join(claim, allocation), allocation) for claim, allocation in new]
+        for hold, _ in holds:
+            hold.pods.add(cycle.pod.uid)
+        classes = evaluation.classes_on(row)
+        attempt.reservation = Reservation(holds, extended.claim_for(cycle.pod, classes)[1] if classes else ())
         return None
 
-    def unreserve(self, cycle: Cycle, node: str) -> None:
-        """Do nothing: the pod has no devices."""
-        del cycle, node
+    def planned(self, cycle: Cycle) -> dict[str, AllocationResult]:
+        """Return the new allocations after Reserve, by claim name."""
+        reservation = _reservation(cycle)
+        holds = () if reservation is None else reservation.holds
+        return {hold.claim.metadata.name: hold.allocation for hold, _ in holds if hold.allocation is not None}
 
-    def pre_bind_pre_flight(self, cycle: Cycle, node: str) -> Status:
-        """Skip PreBind: the pod has no devices."""
-        del cycle, node
-        return SKIP
+    def unreserve(self, cycle: Cycle, node: str) -> None:
+        """Drop the holds, after undoing whatever PreBind wrote."""
+        del node
+        reservation = _reservation(cycle)
+        if reservation is None:
+            return
+        cycle.data[NAME].reservation = None
+        for hold, _ in reservation.holds:
+            if not reservation.started:
+                self._holds.leave(hold)
+            elif not reservation.finished:
+                self._cleanup.after_failure(hold, cycle.pod, keep_reservation=self._for_groups)
+            elif not self._for_groups:
+                self._cleanup.after_failure(self._holds.join(hold.claim), cycle.pod, keep_reservation=False)
+
+    def pre_bind_pre_flight(self, cycle: Cycle, node: str) -> Status | None:
+        """Skip PreBind unless the pod has claims on this node."""
+        del node
+        reservation = _reservation(cycle)
+        return SKIP if reservation is None or not reservation.holds else None
 
     async def pre_bind(self, cycle: Cycle, node: str) -> Status | None:
-        """Do nothing: the pod has no devices."""
-        del cycle, node
+        """Write the allocations and reservations, and wait for the devices' binding conditions."""
+        reservation = _reservation(cycle)
+        if reservation is None:
+            return None
+        reservation.started = True
+        try:
+            await self._binder.write(cycle.pod, reservation)
+            claims = [hold.claim for hold, _ in reservation.holds]
+            await self._binder.wait_for_devices(cycle.pod, cycle.profile_name, node, claims)
+        except ClaimError as exc:
+            return error(str(exc))
+        if _reservation(cycle) is reservation:  # Otherwise Unreserve has taken over the holds.
+            reservation.finished = True
+            for hold, _ in reservation.holds:
+                self._holds.leave(hold)
         return None
 
     def events_to_register(self) -> Sequence[EventHint]:
-        """Register for DeviceClass deletions and updates, which may leave a resource without a class."""
-        return [EventHint(EventResource.DEVICE_CLASS, ActionType.DELETE | ActionType.UPDATE)]
+        """Register for new nodes, classes and slices, for changed claims and for removed taint rules."""
+        return DeviceHints(self._objects).events()
+
+    def _evaluate(self, cycle: Cycle) -> Evaluation | None:
+        demand = demand_of(cycle.pod, cycle.state.objects, share_holds=self._for_groups)
+        if demand is None:
+            return None
+        return Evaluation(cycle.pod, demand, cycle.state, self._budgets, self._binding_timeout)
+
+    def _note_rejection(self, cycle: Cycle) -> None:
+        if not self._for_groups:  # Groups are not in the queue.
+            self._holds.note_rejection(cycle.pod.key)
 
 
-def make(args: Any, handle: Handle) -> DynamicResources:
-    """Create the plugin. Its arguments apply only to devices and are ignored."""
-    del args, handle
-    return DynamicResources()
+def refusal(shape: PodShape, objects: ObjectStore) -> Status | None:
+    """Return the rejection for a pod that needs devices while their kinds cannot be read, or None."""
+    problem = kinds.unavailable(objects)
+    needs_devices = problem and (shape.pod.spec.resource_claims or extended.backed_resources(shape, objects))
+    return unresolvable(problem) if needs_devices else None
+
+
+def _may_need_devices(shape: PodShape) -> bool:
+    return bool(shape.pod.spec.resource_claims or device_resources(shape))
+
+
+def _reservation(cycle: Cycle) -> Reservation | None:
+    attempt: Attempt | None = cycle.data.get(NAME)
+    return None if attempt is None else attempt.reservation
+
+
+def make(args: DynamicResourcesArgs | None, handle: Handle) -> DynamicResources:
+    """Create the plugin."""
+    return DynamicResources(args, handle)

@@ -12,6 +12,7 @@ from scheduler.framework import names
 from scheduler.framework.arithmetic import MAX_NODE_SCORE, every
 from scheduler.framework.interface import PreScorePlugin, ScorePlugin
 from scheduler.framework.status import SKIP, Status
+from scheduler.plugins.noderesources import device_amounts
 from scheduler.plugins.noderesources.resource_allocation import ScoredResources, saturating_add
 
 if TYPE_CHECKING:
@@ -134,6 +135,7 @@ class BalancedAllocation(PreScorePlugin, ScorePlugin):
 
     def __init__(self, resources: tuple[ResourceSpec, ...]) -> None:
         self._resources = resources
+        self.watches = device_amounts.watches(resources)
         self._memo = f"{NAME}:{resources!r}"
 
     def pre_score(self, cycle: Cycle, feasible: NodeView) -> Status | None:
@@ -151,6 +153,9 @@ class BalancedAllocation(PreScorePlugin, ScorePlugin):
         scored = self._scored(cycle)
         if scored is None:
             return np.zeros(len(nodes), np.int64)
+        if scored.extended and device_amounts.backed(scored, cycle.state):
+            used, allocatable = device_amounts.with_devices(scored, cycle.state, nodes, scored.requested(nodes))
+            return balance_change(saturating_add(used, scored.with_and_without), allocatable)
         compiled = scored.compiled(nodes)
         if compiled is not None:
             return compiled
@@ -164,15 +169,25 @@ class BalancedAllocation(PreScorePlugin, ScorePlugin):
         return () if scored is None else scored.key
 
     def score_at(self, cycle: Cycle, row: int) -> int | None:
-        """Return the score of one node, or None unless exactly two resources are scored."""
+        """Return the score of one node, or None unless exactly two resources are scored and no devices."""
         scored = self._scored(cycle)
-        if scored is None or len(scored) != _PAIR:
+        if scored is None or len(scored) != _PAIR or (scored.extended and device_amounts.backed(scored, cycle.state)):
             return None
         compiled = scored.compiled_at(cycle.state.nodes, row)
         if compiled is not None:
             return compiled
         amounts = scored.of_one(cycle.state.nodes, row)
         return None if amounts is None else balance_change_of_one(amounts[0], scored.plain_amounts, amounts[1])
+
+    def epoch(self, cycle: Cycle) -> Hashable:
+        """Return the version of the devices, if a scored resource is backed by them."""
+        scored = self._scored(cycle)
+        return device_amounts.epoch(scored, cycle.state) if scored is not None and scored.extended else None
+
+    def epoch_is_constant(self, cycle: Cycle) -> bool:
+        """Return True unless a DeviceClass could back a scored resource."""
+        scored = self._scored(cycle)
+        return scored is None or not scored.extended
 
     def _scored(self, cycle: Cycle) -> ScoredResources | None:
         """Return the shape's scored resources, or None if it requests none of them."""

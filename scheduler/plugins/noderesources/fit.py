@@ -24,6 +24,7 @@ from scheduler.framework.interface import (
 from scheduler.framework.status import Code, Status, error
 from scheduler.framework.vector import device_classes
 from scheduler.kernels.formula import formula
+from scheduler.plugins.noderesources import device_amounts
 from scheduler.plugins.noderesources.hints import FitHints
 from scheduler.plugins.noderesources.resource_allocation import (
     Resources,
@@ -240,6 +241,7 @@ class Fit(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugin, EnqueueExt
         self._strategy = strategy_of(args.scoring_strategy)
         self._strategy_of_one = OF_ONE.get(self._strategy)
         self._resources = args.scoring_strategy.resources
+        self.watches = device_amounts.watches(self._resources) or self.watches
         self._hints = FitHints(objects)
         self._memo = f"{NAME}:{args!r}"
         self._score_memo = f"{NAME}/scored:{args!r}"
@@ -285,12 +287,13 @@ class Fit(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugin, EnqueueExt
         return NAME not in cycle.data
 
     def epoch(self, cycle: Cycle) -> Hashable:
-        """Return the version of the DeviceClasses, if one could back a requested resource."""
-        return self._needs(cycle).classes_version(cycle.state.objects)
+        """Return the version of the DeviceClasses if one could back a request, and that of the scored devices."""
+        classes, scored = self._needs(cycle).classes_version(cycle.state.objects), self._scored(cycle)
+        return (classes, device_amounts.epoch(scored, cycle.state)) if scored.extended else classes
 
     def epoch_is_constant(self, cycle: Cycle) -> bool:
         """Return True unless a DeviceClass could back a requested resource."""
-        return not self._needs(cycle).scalars
+        return not self._needs(cycle).scalars and not self._scored(cycle).extended
 
     def pre_score(self, cycle: Cycle, feasible: NodeView) -> None:
         """Do nothing: there is no state to prepare, and no pod is skipped."""
@@ -304,6 +307,9 @@ class Fit(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugin, EnqueueExt
     def score(self, cycle: Cycle, nodes: NodeView) -> Scores:
         """Score nodes with the configured strategy, using defaults for missing CPU and memory requests."""
         scored = self._scored(cycle)
+        if scored.extended and device_amounts.backed(scored, cycle.state):
+            used, allocatable = device_amounts.with_devices(scored, cycle.state, nodes, scored.nonzero_requested(nodes))
+            return self._strategy(saturating_add(used, scored.amounts), allocatable, scored.weights)
         compiled = scored.compiled(nodes)
         if compiled is not None:
             return compiled
@@ -315,10 +321,10 @@ class Fit(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugin, EnqueueExt
         return self._scored(cycle).key
 
     def score_at(self, cycle: Cycle, row: int) -> int | None:
-        """Return the score of one node, or None if the strategy has no scalar form."""
-        if self._strategy_of_one is None:
-            return None
+        """Return the score of one node, or None if the strategy has no scalar form or devices are scored."""
         scored = self._scored(cycle)
+        if self._strategy_of_one is None or (scored.extended and device_amounts.backed(scored, cycle.state)):
+            return None
         compiled = scored.compiled_at(cycle.state.nodes, row)
         if compiled is not None:
             return compiled

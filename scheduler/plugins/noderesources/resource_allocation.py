@@ -13,6 +13,7 @@ import numpy.typing as npt
 from scheduler.api.int64 import MAX_INT64
 from scheduler.api.requests import incoming_requests
 from scheduler.api.resource_names import CPU, EPHEMERAL_STORAGE, MEMORY, is_scalar
+from scheduler.devices.classes import may_be_backed
 from scheduler.kernels.formula import formula as compiled_formula
 
 if TYPE_CHECKING:
@@ -87,6 +88,7 @@ class ScoredResources:
         "_nonzero",
         "_only_nonzero",
         "_resources",
+        "extended",
         "key",
         "plain_amounts",
         "plain_weights",
@@ -101,11 +103,10 @@ class ScoredResources:
         nonzero: bool = False,
         formula: Kind | None = None,
     ) -> None:
-        counted = [
-            (table.resource(resource.name), requests.get(resource.name, 0), resource.weight)
-            for resource in resources
-            if _is_counted(resource.name, requests)
-        ]
+        resources = [resource for resource in resources if _is_counted(resource.name, requests)]
+        counted = [(table.resource(each.name), requests.get(each.name, 0), each.weight) for each in resources]
+        self.extended = tuple([(index, each.name) for index, each in enumerate(resources) if may_be_backed(each.name)])
+        """The position and name of each resource that a DeviceClass could back."""
         self._resources = Resources([index for index, _, _ in counted])
         self.plain_amounts = [amount for _, amount, _ in counted]
         self.plain_weights = [weight for _, _, weight in counted]

@@ -16,6 +16,7 @@ from scheduler.config.volcano.types import Switch
 from scheduler.framework import names
 from scheduler.framework.interface import POINTS
 from scheduler.framework.runtime.profile import Profile
+from scheduler.plugins.dynamic_resources import DynamicResources
 from scheduler.plugins.registry import IN_TREE
 
 if TYPE_CHECKING:
@@ -30,8 +31,8 @@ _VOLUME_SHAPE: Final = "volumebinding.shape"
 def build_profile(predicates: PluginOption | None, handle: Handle, name: str, former: Profile | None = None) -> Profile:
     """Return the filters, Reserve, PreBind and Bind plugins. Raises ValueError for invalid arguments.
 
-    Whatever the conf, it has NodeResourcesFit for the check before binding, and DynamicResources, which rejects pods
-    with resource claims. Plugins of `former` with unchanged arguments are reused, since they may have work in flight.
+    Whatever the conf, it has NodeResourcesFit for the check before binding, and DynamicResources, so that no claim is
+    ignored. Plugins of `former` with unchanged arguments are reused, since they may have work in flight.
     """
     arguments: dict[str, PluginArgs | None] = {}
     weights = {}
@@ -45,6 +46,8 @@ def build_profile(predicates: PluginOption | None, handle: Handle, name: str, fo
     for plugin, args in arguments.items():
         if former is not None and (plugin, args) in former.arguments.items():
             plugins[plugin] = former.plugins[plugin]
+        elif plugin == names.DYNAMIC_RESOURCES:
+            plugins[plugin] = DynamicResources(None, handle, for_groups=True)
         else:
             plugins[plugin] = IN_TREE[plugin](args, handle)
     points = {

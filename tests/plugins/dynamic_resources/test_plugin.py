@@ -1,95 +1,200 @@
-"""DynamicResources."""
+"""DynamicResources in the scheduling cycle."""
 
-from __future__ import annotations
+import asyncio
 
 import pytest
 
-from scheduler.api.objects import DeviceClass, DeviceClassSpec, ObjectMeta
+from scheduler.client.kinds import CRD_FIX, DEVICE_TAINT_RULES, RESOURCE_CLAIMS
 from scheduler.framework.interface import PostFilterResult
-from scheduler.framework.status import SKIP, Code, PluginError, unresolvable, unschedulable
-from scheduler.plugins.dynamic_resources import DynamicResources
-from tests.builders import info, node, pod, state
-from tests.plugins.harness import cycle_of, events, filtered, raw_scores
+from scheduler.framework.status import SKIP, Code, PluginError, unschedulable
+from scheduler.plugins.dynamic_resources import DynamicResources, budget, refusal
+from tests.builders import node, pod, state
+from tests.fakes.devices import (
+    DRIVER,
+    DeviceRig,
+    allocated,
+    claim,
+    device_class,
+    exactly,
+    first_available,
+    gpu,
+    gpus,
+    model_is,
+    resource_slice,
+    selectors,
+    taint_rule,
+    user,
+)
+from tests.plugins.harness import cycle_of, filtered, raw_scores
 
 PLUGIN = DynamicResources()
-CLAIM = {"name": "gpu", "resourceClaimName": "gpu-1"}
+GPU = "example.com/gpu"
 
 
-def device_class(name: str, resource: str | None = None) -> DeviceClass:
-    return DeviceClass(metadata=ObjectMeta(name=name), spec=DeviceClassSpec(extended_resource_name=resource))
-
-
-def cluster_with(*classes: DeviceClass):
-    cluster = state([node("n")])
-    for each in classes:
-        cluster.set_object("DeviceClass", each)
-    return cluster
-
-
-class TestPreFilter:
-    def test_pods_without_devices_are_skipped(self):
-        assert PLUGIN.pre_filter(cycle_of(cluster_with(), pod("p").cpu("1"))) is SKIP
-
-    def test_pods_with_claims_are_refused(self):
-        cycle = cycle_of(cluster_with(), pod("p").add("spec.resourceClaims", CLAIM))
-        text = 'Berth 0.1 does not place pods that use resourceclaims yet (claim "gpu")'
-        assert PLUGIN.pre_filter(cycle) == unresolvable(text)
-
-    def test_extended_resources_pass_unless_a_device_class_stands_for_them(self):
-        cluster = cluster_with(device_class("gpus", "example.com/gpu"), device_class("other"))
-        backed = cycle_of(cluster, pod("p").requests({"example.com/gpu": "1"}))
-        free = cycle_of(cluster, pod("q").requests({"example.com/nic": "1"}))
-        none = cycle_of(cluster, pod("r").requests({"example.com/gpu": "0"}))
-        assert PLUGIN.pre_filter(backed) == unresolvable(
-            "Berth 0.1 does not place pods that use extended resources backed by a DeviceClass yet "
-            '(resource "example.com/gpu")'
-        )
-        assert PLUGIN.pre_filter(free) is SKIP
-        assert PLUGIN.pre_filter(none) is SKIP
-
-    def test_every_device_class_stands_for_a_resource_of_its_own_name(self):
-        resource = "deviceclass.resource.kubernetes.io/gpus"
-        wanted = pod("p").requests({resource: "1"})
-        assert PLUGIN.pre_filter(cycle_of(cluster_with(), wanted)) is SKIP
-        answer = PLUGIN.pre_filter(cycle_of(cluster_with(device_class("gpus")), wanted))
-        assert answer.code is Code.UNSCHEDULABLE_AND_UNRESOLVABLE
-
-    def test_a_device_class_that_comes_later_is_seen(self):
-        cluster = cluster_with()
-        cycle = cycle_of(cluster, pod("p").requests({"example.com/gpu": "1"}))
-        before = PLUGIN.epoch(cycle)
-        assert PLUGIN.pre_filter(cycle) is SKIP
-        cluster.set_object("DeviceClass", device_class("gpus", "example.com/gpu"))
-        assert PLUGIN.pre_filter(cycle) is not SKIP
-        assert PLUGIN.epoch(cycle) != before
-
-
-class TestWithoutPreFilter:
-    def test_filtering_refuses_or_fails(self):
-        claimed = filtered(PLUGIN, cycle_of(cluster_with(), pod("p").add("spec.resourceClaims", CLAIM)))["n"]
-        plain = filtered(PLUGIN, cycle_of(cluster_with(), pod("q")))["n"]
-        assert claimed is not None
-        assert claimed.code is Code.UNSCHEDULABLE_AND_UNRESOLVABLE
-        assert plain is not None
-        assert (plain.code, plain.message) == (Code.ERROR, "not found")
-
-    def test_scoring_fails(self):
-        cycle = cycle_of(cluster_with(), pod("p"))
-        with pytest.raises(PluginError, match="not found"):
-            PLUGIN.score(cycle, cycle.nodes)
-
-
-async def test_pods_without_devices_pass_all_other_points():
-    cycle = cycle_of(cluster_with(), pod("p"))
-    assert PLUGIN.pre_enqueue(info(pod("p").add("spec.resourceClaims", CLAIM))) is None
+async def test_pods_without_devices_pass_all_points():
+    cycle = cycle_of(state([node("n")]), pod("p").requests({GPU: "1"}))
     assert PLUGIN.pre_filter(cycle) is SKIP
     assert raw_scores(PLUGIN, cycle) == {"n": 0}
     assert PLUGIN.post_filter(cycle) == PostFilterResult(unschedulable())
     assert PLUGIN.reserve(cycle, "n") is None
     assert PLUGIN.pre_bind_pre_flight(cycle, "n") is SKIP
     assert await PLUGIN.pre_bind(cycle, "n") is None
-    PLUGIN.unreserve(cycle, "n")
 
 
-def test_a_device_class_that_goes_or_changes_may_help():
-    assert events(PLUGIN.events_to_register()) == {"resource.k8s.io/DeviceClass DELETE|UPDATE": None}
+def test_filter_and_score_fail_without_pre_filter():
+    cycle = cycle_of(state([node("n")]), user("p"))
+    status = filtered(PLUGIN, cycle)["n"]
+    assert (status.code, status.message) == (Code.ERROR, "not found")
+    assert PLUGIN.reserve(cycle, "n").code is Code.ERROR
+    with pytest.raises(PluginError, match="not found"):
+        PLUGIN.score(cycle, cycle.nodes)
+
+
+async def test_a_device_is_not_chosen_twice_before_it_is_written():
+    rig = DeviceRig(n=gpus(2))
+    rig.store(*map(claim, "abc"))
+    rig.put(*map(user, "abc"))
+    while rig.scheduler.schedule_next():
+        pass
+    await rig.scheduler.settle()
+    assert [rig.devices(name) for name in "abc"] == [["n/gpu-0"], ["n/gpu-1"], []]
+    assert (rig.node_of("a"), rig.consumers("a")) == ("n", ["a"])
+    assert rig.claim("a").metadata.finalizers == ("resource.kubernetes.io/delete-protection",)
+    assert "1 cannot allocate all claims" in rig.message("c")
+
+
+async def test_a_pod_is_gated_until_its_claim_exists():
+    rig = DeviceRig(n=gpus(1))
+    rig.put(user("p"))
+    await rig.run()
+    assert rig.where("p") == "gated"
+    rig.store(claim("p"))
+    await rig.retry()
+    assert rig.node_of("p") == "n"
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        lambda rig: rig.store(claim("old")),
+        lambda rig: rig.cluster.delete(RESOURCE_CLAIMS, "default", "old"),
+        lambda rig: rig.cluster.delete(DEVICE_TAINT_RULES, "", "rule"),
+        lambda rig: rig.store(resource_slice("n", gpus(3))),
+    ],
+)
+async def test_a_waiting_pod_is_retried_when_a_device_becomes_available(change):
+    rig = DeviceRig(n=gpus(2))
+    rig.store(claim("old", status=allocated("n", "gpu-0")), taint_rule("rule", device="gpu-1"), claim("p"))
+    rig.put(user("p"))
+    await rig.run()
+    rig.store(claim("unrelated"))
+    assert rig.where("p") == "unschedulable"
+    change(rig)
+    await rig.retry()
+    assert rig.node_of("p") == "n"
+
+
+async def test_replicas_with_different_claims_are_scored_by_their_own_alternatives():
+    rig = DeviceRig(a=gpus(4), h=gpus(4, model="h100"))
+    for index, models in enumerate([("a100", "h100"), ("h100", "a100")] * 2):
+        owner = {"ownerReferences": [{"uid": f"p{index}", "controller": True}]}
+        rig.store(claim(f"c{index}", first_available(*({"selectors": model_is(m)} for m in models)), metadata=owner))
+        replica = pod(f"p{index}").uid(f"p{index}")
+        replica = replica.add("spec.resourceClaims", {"name": "gpu", "resourceClaimTemplateName": "t"})
+        rig.put(replica.add("status.resourceClaimStatuses", {"name": "gpu", "resourceClaimName": f"c{index}"}))
+    await rig.run()
+    assert [rig.node_of(f"p{index}") for index in range(4)] == ["a", "h", "a", "h"]
+
+
+async def test_pods_share_a_claim():
+    rig = DeviceRig(a=gpus(1), b=gpus(1))
+    rig.store(claim("shared"))
+    rig.put(*(user(f"p{index}", "shared") for index in range(8)))
+    for _ in range(2):
+        while rig.scheduler.schedule_next():
+            pass
+        await rig.scheduler.settle()
+        rig.end_backoffs()
+    assert {rig.node_of(f"p{index}") for index in range(8)} == {rig.devices("shared")[0][0]}
+    assert len(rig.consumers("shared")) == 8
+
+
+@pytest.mark.parametrize(("users", "expected"), [((), "b"), (("p",), "b"), (("somebody",), "")])
+async def test_an_allocation_on_a_full_node_is_given_up_unless_others_use_it(users, expected):
+    rig = DeviceRig(a=gpus(1), b=gpus(1))
+    rig.put(pod("hog").cpu("8").on("a"))
+    rig.store(claim("p", status=allocated("a", "gpu-0", users=users)))
+    rig.put(user("p").cpu("1"))
+    await rig.run()
+    await rig.retry()
+    assert (rig.node_of("p"), rig.devices("p")) == (expected, [f"{expected or 'a'}/gpu-0"])
+
+
+async def test_an_extended_resource_gets_a_claim_unless_the_node_has_a_device_plugin():
+    rig = DeviceRig(dra=gpus(3))
+    rig.put(node("plugin").capacity(cpu="8", **{GPU: "2"}))
+    rig.store(device_class(extendedResourceName=GPU))
+    rig.put(*(pod(name).requests({GPU: "2"}) for name in "pqr"))
+    await rig.run()
+    by_node = {rig.node_of(name): rig.pod(name).status.extended_resource_claim_status for name in "pqr"}
+    (created,) = rig.cluster.list(RESOURCE_CLAIMS)
+    assert (by_node["plugin"], by_node[""]) == (None, None)
+    assert by_node["dra"].resource_claim_name == created.metadata.name
+    assert [each.request_name for each in by_node["dra"].request_mappings] == ["container-0-request-0"]
+    assert rig.devices(created.metadata.name) == ["dra/gpu-0", "dra/gpu-1"]
+
+
+async def test_a_claim_and_a_device_plugin_on_one_node_need_no_second_claim():
+    rig = DeviceRig(n=gpus(1))
+    rig.put(node("n").capacity(cpu="8", **{GPU: "1"}))
+    rig.store(device_class(extendedResourceName=GPU), claim("p"))
+    rig.put(user("p").requests({GPU: "1"}))
+    await rig.run()
+    assert (rig.node_of("p"), len(rig.cluster.list(RESOURCE_CLAIMS))) == ("n", 1)
+
+
+async def test_a_bad_selector_fails_only_its_own_pod():
+    rig = DeviceRig(n=gpus(2))
+    rig.store(claim("bad", exactly(selectors=selectors(f'device.attributes["{DRIVER}"].speed > 1'))), claim("good"))
+    rig.put(user("bad"), user("good"))
+    await rig.run()
+    assert "claim default/bad: selector #0 on device gpu.example.com/n/gpu-0: CEL runtime error" in rig.message("bad")
+    assert (rig.condition("bad").reason, rig.node_of("good")) == ("SchedulerError", "n")
+
+
+async def test_a_hard_search_yields_times_out_and_is_then_cut_short(monkeypatch):
+    monkeypatch.setattr(budget, "_LONGEST", 2.0)
+    starts, start = [], budget.Budget.__init__
+    monkeypatch.setattr(
+        budget.Budget, "__init__", lambda self, seconds: (starts.append(seconds), start(self, seconds))[1]
+    )
+    rig = DeviceRig(n=[gpu(f"gpu-{index}", numa=index % 15) for index in range(120)])
+    rig.store(claim("hard", exactly(count=16), constraints=[{"distinctAttribute": f"{DRIVER}/numa"}]))
+    rig.put(user("hard"))
+    attempt = asyncio.create_task(rig.scheduler.lock.run_exclusive(rig.scheduler.schedule_next))
+    await asyncio.sleep(0)
+    assert rig.scheduler.lock.held  # The attempt is suspended, and this coroutine runs.
+    await attempt
+    await rig.retry()
+    assert "node n: timed out trying to allocate devices" in rig.message("hard")
+    assert starts == [2.0, 0.02]
+
+
+@pytest.mark.parametrize(
+    ("kind", "problem", "placed"),
+    [
+        ("ResourceClaim", "forbidden", False),
+        ("ResourceSlice", CRD_FIX, False),
+        ("DeviceTaintRule", "forbidden", False),
+        ("DeviceTaintRule", CRD_FIX, True),
+    ],
+)
+async def test_only_pods_with_devices_wait_for_a_kind_that_cannot_be_read(kind, problem, placed):
+    rig = DeviceRig(n=gpus(1))
+    rig.store(claim("p"))
+    rig.state.objects.set_error(kind, problem)
+    rig.put(user("p"), pod("plain"))
+    await rig.run()
+    assert (bool(rig.node_of("p")), rig.node_of("plain")) == (placed, "n")
+    assert placed or f"devices cannot be allocated: {problem}" in rig.message("p")
+    assert (refusal(rig.state.info(rig.pod("p")).shape, rig.state.objects) is None) == placed

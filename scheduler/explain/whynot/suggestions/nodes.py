@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from scheduler.api.topology_labels import HOSTNAME_LABEL, ZONE_LABEL
 from scheduler.cache.terms import NO_LABELS
-from scheduler.framework.explain.explainers import attributed, checked, filter_explainers, isolated
+from scheduler.framework.explain.explainers import attributed, checked, collect, filter_explainers, isolated
 from scheduler.framework.explain.interface import ANOTHER_ZONE, FilterExplainer
 from scheduler.framework.explain.node_health import is_healthy, made_healthy
 from scheduler.framework.explain.removal import is_of_node
@@ -108,6 +108,7 @@ def _change(
     node = made_healthy(replace(like, metadata=replace(like.metadata, name=name, uid=name, labels=labels)))
     allocatable = {**node.status.allocatable, **larger}
     node = replace(node, status=replace(node.status, images=(), allocatable=allocatable))
+    objects = collect(survey, FilterExplainer, lambda explainer: explainer.node_objects(survey, like, node))
     pool, place = pool_of(like), labels.get(ZONE_LABEL, "")
     details = {"like": old, **more, **larger}
     if pool:
@@ -130,7 +131,7 @@ def _change(
         solves=frozenset(survey.codes),
         new=(node,),
         come=tuple(_pods_of_node(survey, old, name)),
-        objects=_csi_node(survey, old, name),
+        objects=(*_csi_node(survey, old, name), *objects),
         merge=None if zone or more or larger else partial(_merged, kind),
     )
 

@@ -1,0 +1,177 @@
+"""A request of a claim, and the checks of single devices that do not depend on the rest of the allocation."""
+
+from __future__ import annotations
+
+import enum
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+import msgspec
+
+from scheduler.api.quantity import QuantityError
+from scheduler.devices import capacity
+from scheduler.devices.pools import selects
+from scheduler.devices.selectors import SelectorError
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Mapping, Sequence
+
+    from scheduler.api.devices import (
+        Device,
+        DeviceClass,
+        DeviceSelector,
+        DeviceTaint,
+        DeviceToleration,
+        ExactDeviceRequest,
+        ResourceClaim,
+    )
+    from scheduler.api.node import Node
+    from scheduler.devices.pools import PoolDevice
+    from scheduler.devices.selectors import SelectorCache
+
+ALL: Final = "All"
+_BLOCKING: Final = ("NoSchedule", "NoExecute")
+
+
+class AllocationError(Exception):
+    """A claim cannot be evaluated, as opposed to not fitting. The scheduling attempt fails."""
+
+
+class Cause(enum.Enum):
+    """Why a device cannot serve a request."""
+
+    CLASS_SELECTOR = enum.auto()
+    SELECTOR = enum.auto()
+    OTHER_NODE = enum.auto()
+    CAPACITY = enum.auto()
+    TAINT = enum.auto()
+    IN_USE = enum.auto()
+    TAKEN = enum.auto()
+    COUNTER = enum.auto()
+    CONSTRAINT = enum.auto()
+
+
+class Rejection(NamedTuple):
+    """A cause with its subject: the index of a selector, taint or constraint, or the name of a capacity or counter."""
+
+    cause: Cause
+    subject: int | str = ""
+
+
+class Request(msgspec.Struct, frozen=True, eq=False):
+    """An exact request, or one alternative of `firstAvailable`. `name` is "request" or "request/subrequest".
+
+    `position` has the indices of the claim, the request in it and the alternative.
+    """
+
+    claim: ResourceClaim
+    position: tuple[int, int, int]
+    name: str
+    spec: ExactDeviceRequest
+    device_class: DeviceClass
+
+    @property
+    def where(self) -> str:
+        """The prefix of error messages."""
+        return f"claim {claim_key(self.claim)}, request {self.name.rpartition('/')[2]}"
+
+    def is_among(self, names: Sequence[str]) -> bool:
+        """Return whether a list of request names includes this request. An empty list includes all."""
+        return not names or self.name in names or self.name.partition("/")[0] in names
+
+    def check_selectors(
+        self, entry: PoolDevice, node: Node, selectors: SelectorCache, tick: Callable[[], None]
+    ) -> Rejection | None:
+        """Check the selectors of the class and the request, and the device's nodes. Raises AllocationError."""
+        for cause, own in ((Cause.CLASS_SELECTOR, self.device_class.spec), (Cause.SELECTOR, self.spec)):
+            for index, selector in enumerate(own.selectors):
+                try:
+                    if not selectors.matches(expression_of(selector), entry.pool.driver, entry.device, tick):
+                        return Rejection(cause, index)
+                except SelectorError as exc:
+                    owner = self.device_class.metadata.name if cause is Cause.CLASS_SELECTOR else None
+                    where = f"claim {claim_key(self.claim)}" if owner is None else f"class {owner}"
+                    what = f" on device {entry}: CEL runtime" if exc.at_runtime else ": CEL compile"
+                    raise AllocationError(f"{where}: selector #{index}{what} error: {exc}") from exc
+        if entry.slice.per_device_node_selection and not selects(entry.device, node):
+            return Rejection(Cause.OTHER_NODE)
+        return None
+
+    def consumes(self, entry: PoolDevice) -> dict[str, str] | Rejection:
+        """Return the capacity that the request would take from a device, or why it cannot. Raises AllocationError."""
+        device = entry.device
+        wanted = self.spec.capacity.requests if self.spec.capacity is not None else {}
+        if missing := wanted.keys() - device.capacity.keys():
+            return Rejection(Cause.CAPACITY, min(missing))
+        if not wanted and not device.allow_multiple_allocations:
+            return {}
+        try:
+            amounts = {name: capacity.consumed(wanted.get(name), each) for name, each in device.capacity.items()}
+            for name, amount in amounts.items():
+                if capacity.violates(amount, device.capacity[name].request_policy):
+                    return Rejection(Cause.CAPACITY, name)
+            return check_capacity(device, amounts, {}) or amounts
+        except (capacity.CapacityError, QuantityError) as exc:
+            raise AllocationError(f"{self.where}: checking capacity for device {entry}: {exc}") from exc
+
+    def check_taints(self, entry: PoolDevice) -> Rejection | None:
+        """Return the first taint that keeps the request off a device."""
+        for index, taint in enumerate(entry.taints):
+            if taint.effect in _BLOCKING and not any(_tolerates(each, taint) for each in self.spec.tolerations):
+                return Rejection(Cause.TAINT, index)
+        return None
+
+
+def check_capacity(device: Device, amounts: Mapping[str, str], used: Mapping[str, int]) -> Rejection | None:
+    """Return the first capacity of a device that `amounts` exceed on top of `used`, which is in billionths."""
+    for name, amount in amounts.items():
+        if capacity.nanos(amount) + used.get(name, 0) > capacity.nanos(device.capacity[name].value):
+            return Rejection(Cause.CAPACITY, name)
+    return None
+
+
+def alternatives(
+    claim: ResourceClaim, index: int, class_named: Callable[[str], DeviceClass | None]
+) -> list[list[Request]]:
+    """Return each request of the claim at `index` as the list of its alternatives. Raises AllocationError."""
+    found = []
+    for number, request in enumerate(claim.spec.devices.requests):
+        named = [(f"{request.name}/{each.name}", each) for each in request.first_available]
+        if not named and request.exactly is not None:
+            named = [(request.name, request.exactly)]
+        options = []
+        for rank, (name, spec) in enumerate(named):
+            device_class = class_named(spec.device_class_name)
+            if problem := _problem(spec, device_class):
+                raise AllocationError(f"claim {claim_key(claim)}, request {name}: {problem}")
+            assert device_class is not None
+            options.append(Request(claim, (index, number, rank), name, spec, device_class))
+        found.append(options)
+    return found
+
+
+def claim_key(claim: ResourceClaim) -> str:
+    """Return "namespace/name"."""
+    return f"{claim.metadata.namespace}/{claim.metadata.name}"
+
+
+def expression_of(selector: DeviceSelector) -> str:
+    """Return a selector's CEL expression, or "" for a kind of selector that this version does not know."""
+    return "" if selector.cel is None else selector.cel.expression
+
+
+def _problem(spec: ExactDeviceRequest, device_class: DeviceClass | None) -> str:
+    if spec.derived_attributes:
+        return "cannot handle request with derived attributes, the feature DRADerivedAttributes is disabled"
+    if any(selector.cel is None for selector in spec.selectors):
+        return "CEL expression empty (unsupported selector type?)"
+    if device_class is None:
+        return f"could not retrieve device class {spec.device_class_name}"
+    if spec.allocation_mode not in ("", "ExactCount", ALL):
+        return f"unsupported count mode {spec.allocation_mode}"
+    return "the count is negative" if spec.count < 0 else ""
+
+
+def _tolerates(toleration: DeviceToleration, taint: DeviceTaint) -> bool:
+    if toleration.effect not in ("", taint.effect) or toleration.key not in ("", taint.key):
+        return False
+    return toleration.operator == "Exists" or (toleration.operator in ("", "Equal") and toleration.value == taint.value)

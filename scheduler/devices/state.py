@@ -1,0 +1,43 @@
+"""The device indexes of a cluster state, which all profiles and plugins share."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+from weakref import WeakKeyDictionary
+
+from scheduler.devices import classes
+from scheduler.devices.inventory import Inventory
+from scheduler.devices.node_groups import NodeGroups
+from scheduler.devices.selectors import SelectorCache
+from scheduler.devices.usage import Usage
+
+if TYPE_CHECKING:
+    from scheduler.api.devices import DeviceClass
+    from scheduler.cache.state import ClusterState
+
+
+class Devices:
+    """What devices exist, who uses them, and which nodes are alike. Everything is derived from the object store."""
+
+    def __init__(self, state: ClusterState) -> None:
+        self.objects = state.objects
+        self.nodes = state.nodes
+        self.inventory = Inventory(state.objects)
+        self.usage = Usage(state.objects)
+        self.groups = NodeGroups(state.nodes, self.inventory, self.usage)
+        self.selectors = SelectorCache()
+
+    def class_named(self, name: str) -> DeviceClass | None:
+        """Return a DeviceClass, or None."""
+        return self.objects.get(classes.KIND, "", name)
+
+
+_BY_STATE: WeakKeyDictionary[ClusterState, Devices] = WeakKeyDictionary()
+
+
+def devices_of(state: ClusterState) -> Devices:
+    """Return the indexes of a cluster state, building them on first use."""
+    devices = _BY_STATE.get(state)
+    if devices is None:
+        devices = _BY_STATE[state] = Devices(state)
+    return devices

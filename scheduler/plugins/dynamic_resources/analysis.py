@@ -1,0 +1,95 @@
+"""Finds the request that a node's devices cannot serve, and the reason against each device."""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+import numpy as np
+
+from scheduler.devices.requests import AllocationError, Cause
+from scheduler.plugins.dynamic_resources.budget import Budget, SearchTimeoutError
+from scheduler.plugins.dynamic_resources.evaluation import Verdict
+from scheduler.plugins.dynamic_resources.plugin import NAME
+
+if TYPE_CHECKING:
+    from scheduler.devices.pools import PoolDevice, PoolView
+    from scheduler.devices.requests import Rejection, Request
+    from scheduler.framework.explain.survey import Rows, Survey
+    from scheduler.plugins.dynamic_resources.evaluation import Evaluation
+
+_MAX_SEARCHES: Final = 256
+_SECONDS: Final = 1.0
+_MEMO: Final = f"{NAME}/shortages"
+MISMATCHES: Final = frozenset({Cause.CLASS_SELECTOR, Cause.OTHER_NODE})
+"""The causes that make a device irrelevant to a request, rather than unavailable."""
+
+
+class Shortfall(NamedTuple):
+    """One alternative of the failing request: the devices it needs, those it could have, and the rejected ones."""
+
+    request: Request
+    needed: int
+    usable: int
+    rejected: dict[PoolDevice, Rejection]
+
+    @property
+    def cause(self) -> Cause | None:
+        """The cause that the devices closest to serving the request have, or None if none was rejected."""
+        causes = Counter(rejection.cause for rejection in self.rejected.values() if rejection.cause not in MISMATCHES)
+        return max(causes, key=lambda cause: (cause is not Cause.SELECTOR, causes[cause]), default=None)
+
+
+class Shortage(NamedTuple):
+    """Why the nodes in `rows`, whose devices are alike, are rejected. The details are those of the first."""
+
+    rows: Rows
+    shortfalls: list[Shortfall]
+    unusable_pools: list[PoolView]
+
+
+def evaluation_of(survey: Survey) -> Evaluation | None:
+    """Return the plugin's evaluation of the pod, or None if it needs no device or was rejected before Filter."""
+    attempt = survey.cycle.data.get(NAME)
+    return None if attempt is None else attempt.evaluation
+
+
+def shortages(survey: Survey) -> list[Shortage]:
+    """Return the shortages, starting with the nodes that have the fewest other obstacles. The search is bounded."""
+    found: list[Shortage] | None = survey.cycle.data.get(_MEMO)
+    if found is not None:
+        return found
+    found = survey.cycle.data[_MEMO] = []
+    evaluation, codes = evaluation_of(survey), survey.codes.get(NAME)
+    if evaluation is None or codes is None:
+        return found
+    rows = np.flatnonzero(survey.live & np.isin(codes, (Verdict.NO_DEVICES, Verdict.INVALID_POOL)))
+    rows = rows[np.argsort(survey.obstacles[rows], kind="stable")]
+    evaluation.devices.groups.sync()
+    alike: dict[object, list[int]] = {}
+    for row, group in zip(rows.tolist(), evaluation.devices.groups.ids(rows).tolist(), strict=True):
+        alike.setdefault((group, *evaluation.classes_on(row)), []).append(row)
+    budget = Budget(_SECONDS)
+    for members in list(alike.values())[:_MAX_SEARCHES]:
+        try:
+            found += _shortage(evaluation, members, budget)
+        except SearchTimeoutError:
+            break
+    return found
+
+
+def _shortage(evaluation: Evaluation, rows: list[int], budget: Budget) -> list[Shortage]:
+    search = evaluation.search(rows[0], budget, explain=True)
+    try:
+        if search.run():
+            return []
+    except AllocationError:
+        return []
+    assert search.rejections is not None
+    total = sum(len(view.devices) for view in search.views)
+    claim, index = search.furthest
+    shortfalls = []
+    for request in search.requests[claim][index]:
+        rejected = search.rejections.get(request, {})
+        shortfalls.append(Shortfall(request, search.needed(request), total - len(rejected), rejected))
+    return [Shortage(np.array(rows, np.intp), shortfalls, [view for view in search.views if view.state])]

@@ -1,0 +1,53 @@
+"""Limits the time that an attempt spends searching for devices."""
+
+from __future__ import annotations
+
+import time
+from typing import TYPE_CHECKING, Final
+
+from scheduler.concurrency.suspension import checkpoint
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable
+
+_LONGEST: Final = 60.0
+"""The limit when `filterTimeout` is 0 or larger. An attempt must end well before `--stall-timeout`."""
+_PENALTY_SECONDS: Final = 60.0
+_PENALTY_SHARE: Final = 0.01
+
+
+class SearchTimeoutError(Exception):
+    """The attempt's time for searching is used up."""
+
+
+class Budget:
+    """The time left for one attempt."""
+
+    def __init__(self, seconds: float) -> None:
+        self._end = time.monotonic() + seconds
+
+    def tick(self) -> None:
+        """Let the event loop run if it is due. Raises SearchTimeoutError."""
+        checkpoint()
+        if time.monotonic() > self._end:
+            raise SearchTimeoutError
+
+
+class Budgets:
+    """Hands out budgets. Claims that were too hard for one node get a small one for a while, to spare other pods."""
+
+    def __init__(self, filter_timeout: float) -> None:
+        self.seconds = min(filter_timeout or _LONGEST, _LONGEST)
+        self._penalties: dict[Hashable, float] = {}
+
+    def start(self, claims: Hashable) -> Budget:
+        """Return the budget for a search for these claims."""
+        penalized = bool(self._penalties) and self._penalties.get(claims, 0.0) > time.monotonic()
+        return Budget(self.seconds * _PENALTY_SHARE if penalized else self.seconds)
+
+    def timed_out(self, claims: Hashable, node_seconds: float) -> None:
+        """Record a timeout, and how long the last node took. If many easy nodes used the time, the retry goes on."""
+        if node_seconds > self.seconds / 2:
+            now = time.monotonic()
+            self._penalties = {key: end for key, end in self._penalties.items() if end > now}
+            self._penalties[claims] = now + _PENALTY_SECONDS

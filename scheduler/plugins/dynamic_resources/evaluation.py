@@ -1,0 +1,208 @@
+"""Evaluates a pod's demand on nodes: the filter's codes, the scores, and the allocation for the chosen node."""
+
+from __future__ import annotations
+
+import enum
+import time
+from functools import partial
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+import numpy as np
+import numpy.typing as npt
+
+from scheduler.api.nodeaffinity import compile_node_selector
+from scheduler.cache.nodes import NodeView
+from scheduler.devices.requests import AllocationError
+from scheduler.devices.results import allocation_of, preference
+from scheduler.devices.search import Search
+from scheduler.devices.state import devices_of
+from scheduler.framework.status import error, unresolvable
+from scheduler.framework.vector.node_match import SelectorMatch
+from scheduler.plugins.dynamic_resources import conditions, extended
+from scheduler.plugins.dynamic_resources.budget import Budget, SearchTimeoutError
+from scheduler.plugins.dynamic_resources.kinds import CLASSES
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable, Iterator, Sequence
+
+    from scheduler.api.devices import AllocationResult, ResourceClaim
+    from scheduler.cache.pods import PodInfo
+    from scheduler.cache.state import ClusterState
+    from scheduler.devices.node_groups import Int64s, Rows
+    from scheduler.framework.status import Status
+    from scheduler.plugins.dynamic_resources.budget import Budgets
+    from scheduler.plugins.dynamic_resources.demand import Demand
+
+
+class Verdict(enum.IntEnum):
+    """The filter's codes."""
+
+    FITS = 0
+    NO_DEVICES = 1
+    INVALID_POOL = 2
+    ELSEWHERE = 3
+    LEFTOVER = 4
+    UNKNOWN_RESOURCE = 5
+    ERROR = 6
+    TIMEOUT = 7
+
+
+_REJECTIONS: Final[dict[int, Status]] = {
+    Verdict.NO_DEVICES: unresolvable("cannot allocate all claims"),
+    Verdict.INVALID_POOL: unresolvable("invalid resource pools were encountered"),
+    Verdict.ELSEWHERE: unresolvable("resourceclaim not available on the node"),
+    Verdict.LEFTOVER: unresolvable("cannot schedule extended resource claim"),
+    Verdict.UNKNOWN_RESOURCE: unresolvable("cannot fit resource"),
+}
+
+
+class Evaluation:
+    """One attempt's results, filled in as nodes are filtered.
+
+    `scores` has the raw score of every row, or is None if no claim has alternatives. `unusable` has the allocated
+    claims that alone keep the pod off some node.
+    """
+
+    def __init__(
+        self, pod: PodInfo, demand: Demand, state: ClusterState, budgets: Budgets, binding_timeout: float
+    ) -> None:
+        self.pod = pod
+        self.demand = demand
+        self.devices = devices_of(state)
+        self._budgets = budgets
+        self._binding_timeout = binding_timeout
+        self._budget: Budget | None = None
+        self._failed_rows: dict[int, int] = {}
+        self.unusable: dict[str, ResourceClaim] = {}
+        claims = (*demand.unallocated, *(claim for claim, _ in demand.allocated))
+        ranked = any(request.first_available for claim in claims for request in claim.spec.devices.requests)
+        self.scores: Int64s | None = np.zeros(state.nodes.size, np.int64) if ranked else None
+
+    @property
+    def failed(self) -> bool:
+        """Whether some node had an error."""
+        return bool(self._failed_rows)
+
+    def filter(self, rows: Rows) -> Int64s:
+        """Return a `Verdict` for each row."""
+        demand = self.demand
+        if demand.leftover is not None:
+            return np.full(len(rows), Verdict.LEFTOVER, np.int64)
+        codes = np.zeros(len(rows), np.int64)
+        for classes, positions in self._variants(rows, codes):
+            if claims := self._claims(classes):
+                codes[positions] = self._search_all(claims, rows[positions])
+        fits = codes == Verdict.FITS
+        for claim, allocation in demand.allocated:
+            if (excluded := fits & ~self._available(claim, allocation, rows)).any():
+                codes[excluded] = Verdict.ELSEWHERE
+                self.unusable[claim.metadata.name] = claim
+        for code in (Verdict.ERROR, Verdict.TIMEOUT) if codes.max(initial=0) >= Verdict.ERROR else ():
+            if (codes == code).any():
+                self._failed_rows.setdefault(code, int(rows[(codes == code).argmax()]))
+        return codes
+
+    def status(self, code: int) -> Status:
+        """Return the status for a code. An error is that of the first node that had one."""
+        if code in _REJECTIONS:
+            return _REJECTIONS[code]
+        row = self._failed_rows[code]
+        try:
+            if code == Verdict.ERROR:
+                self.allocate(row)
+        except AllocationError as exc:
+            return error(str(exc))
+        return error(self._timed_out(row))
+
+    def search(self, row: int, budget: Budget, *, explain: bool = False) -> Search:
+        """Return a search on one node that has not run yet."""
+        claims = self._claims(self.classes_on(row))
+        return Search(self.devices, claims, self.devices.nodes.node(row), budget.tick, explain=explain)
+
+    def allocate(self, row: int) -> list[tuple[ResourceClaim, AllocationResult]] | None:
+        """Return the new allocations on a node, or None if there are none to be had. Raises AllocationError."""
+        search = self.search(row, Budget(self._budgets.seconds))
+        try:
+            if not search.run():
+                return None
+        except SearchTimeoutError:
+            raise AllocationError(self._timed_out(row)) from None
+        pairs = zip(search.claims, search.picks.by_claim, strict=True)
+        return [(claim, allocation_of(claim, picks, search.node.metadata.name)) for claim, picks in pairs]
+
+    def classes_on(self, row: int) -> dict[str, str]:
+        """Return the backed resources that a node does not provide through a device plugin."""
+        table = self.devices.nodes
+        return {
+            name: each for name, each in self.demand.backed.items() if not table.allocatable[table.lookup(name), row]
+        }
+
+    def _timed_out(self, row: int) -> str:
+        return f"node {self.devices.nodes.name(row)}: timed out trying to allocate devices"
+
+    def _claims(self, classes: dict[str, str]) -> list[ResourceClaim]:
+        unallocated = self.demand.unallocated
+        return [*unallocated, extended.claim_for(self.pod, classes)[0]] if classes else unallocated
+
+    def _variants(self, rows: Rows, codes: Int64s) -> Iterator[tuple[dict[str, str], Rows | slice]]:
+        """Split the positions in `rows` by `classes_on`. Reject the nodes that lack a resource without a class."""
+        backed, table = self.demand.backed, self.devices.nodes
+        if not backed:
+            yield {}, slice(None)
+            return
+        view = NodeView(table, rows)
+        for name in extended.device_resources(self.pod.shape):
+            for position in () if name in backed else np.flatnonzero(view.allocatable(name) == 0).tolist():
+                node = table.objects[rows[position]]
+                if node is not None and name not in node.status.allocatable:
+                    codes[position] = Verdict.UNKNOWN_RESOURCE
+        parts = [np.flatnonzero(codes == Verdict.FITS)]
+        for name in backed:
+            lacking = view.allocatable(name) == 0
+            parts = [half for part in parts for half in (part[lacking[part]], part[~lacking[part]]) if len(half)]
+        for part in parts:
+            yield self.classes_on(int(rows[part[0]])), part
+
+    def _key(self, claims: Sequence[ResourceClaim]) -> Hashable:
+        return msgspec.json.encode([claim.spec for claim in claims]), self.devices.objects.version(CLASSES.key)
+
+    def _search_all(self, claims: Sequence[ResourceClaim], rows: Rows) -> Int64s:
+        key = self._key(claims)
+        budget = self._budget = self._budget or self._budgets.start(key)
+        try:
+            codes, scores = self.devices.groups.gather(key, rows, partial(self._search_one, claims, key, budget))
+        except SearchTimeoutError:
+            return np.full(len(rows), Verdict.TIMEOUT, np.int64)
+        if self.scores is not None:
+            earlier = sum(
+                preference(claim, (result.request for result in allocation.devices.results))
+                for claim, allocation in self.demand.allocated
+            )
+            self.scores[rows] = scores + earlier
+        found: Int64s = codes
+        return found
+
+    def _search_one(self, claims: Sequence[ResourceClaim], key: Hashable, budget: Budget, row: int) -> tuple[int, int]:
+        start = time.monotonic()
+        search = Search(self.devices, claims, self.devices.nodes.node(row), budget.tick)
+        try:
+            budget.tick()
+            if not search.run():
+                return Verdict.INVALID_POOL if search.met_invalid_pool else Verdict.NO_DEVICES, 0
+        except AllocationError:
+            return Verdict.ERROR, 0
+        except SearchTimeoutError:
+            self._failed_rows.setdefault(Verdict.TIMEOUT, row)
+            self._budgets.timed_out(key, time.monotonic() - start)
+            raise
+        pairs = zip(claims, search.picks.by_claim, strict=True)
+        return Verdict.FITS, sum(preference(claim, (pick.request.name for pick in picks)) for claim, picks in pairs)
+
+    def _available(self, claim: ResourceClaim, allocation: AllocationResult, rows: Rows) -> npt.NDArray[np.bool_]:
+        """Return a mask of the rows from which an allocated claim can be used."""
+        if conditions.has_failed(claim, self._binding_timeout, time.time()):
+            return np.zeros(len(rows), np.bool_)
+        if allocation.node_selector is None:
+            return np.ones(len(rows), np.bool_)
+        return SelectorMatch(compile_node_selector(allocation.node_selector)).mask(NodeView(self.devices.nodes, rows))

@@ -1,0 +1,115 @@
+"""The explanations of the DynamicResources plugin."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+import numpy as np
+
+from scheduler.devices.copies import NodeSlices
+from scheduler.devices.requests import ALL, Cause
+from scheduler.framework.explain.interface import FilterExplainer, ScoreExplainer
+from scheduler.framework.explain.wording import Words, count, have, listed
+from scheduler.plugins.dynamic_resources import wording
+from scheduler.plugins.dynamic_resources.analysis import evaluation_of, shortages
+from scheduler.plugins.dynamic_resources.evaluation import Verdict
+from scheduler.plugins.dynamic_resources.kinds import SLICES
+from scheduler.plugins.dynamic_resources.suggest import options
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from scheduler.api.node import Node
+    from scheduler.framework.explain.interface import ScorePair, Why
+    from scheduler.framework.explain.suggestion import Option
+    from scheduler.framework.explain.survey import Rows, Survey
+    from scheduler.framework.status import Status
+    from scheduler.plugins.dynamic_resources.analysis import Shortage, Shortfall
+
+_DETAILED_NODES: Final = 4
+_SUMMARIES: Final = {
+    None: "too few devices for {}",
+    Cause.SELECTOR: "too few devices that match the selectors of {}",
+    Cause.CAPACITY: "too little device capacity for {}",
+    Cause.TAINT: "tainted devices for {}",
+    Cause.IN_USE: "too few free devices for {}",
+    Cause.TAKEN: "too few devices left for {}",
+    Cause.COUNTER: "too little of a shared counter for {}",
+    Cause.CONSTRAINT: "no devices that meet the constraints of {}",
+}
+
+
+class DevicesExplainer(FilterExplainer, ScoreExplainer):
+    """Says which selector, taint, capacity, counter or constraint rejects each device."""
+
+    explain_order = 95
+    ignores_other_pods = True
+
+    def describe_rejection(self, survey: Survey, status: Status, rows: Rows) -> Iterator[tuple[Words, Rows]]:
+        """Group the nodes by the request that they cannot serve, and by the main cause."""
+        evaluation = evaluation_of(survey)
+        if evaluation is None:
+            return
+        if status.reasons == evaluation.status(Verdict.ELSEWHERE).reasons:
+            claims = listed(sorted(evaluation.unusable))
+            yield Words(*[f"can't use the devices allocated to claim {claims}"] * 2), rows
+            return
+        groups: dict[str, list[Rows]] = {}
+        for shortage in shortages(survey):
+            if len(own := np.intersect1d(shortage.rows, rows)):
+                groups.setdefault(_summary(shortage), []).append(own)
+        yield from ((have(text), np.concatenate(parts)) for text, parts in groups.items())
+
+    def facts(self, survey: Survey, why: Why) -> Iterator[str]:
+        """List the rejected devices of one node for each distinct reason."""
+        del why
+        examples: dict[str, Shortage] = {}
+        for shortage in shortages(survey):
+            if shortage.unusable_pools or any(shortfall.rejected for shortfall in shortage.shortfalls):
+                examples.setdefault(_summary(shortage), shortage)
+        for shortage in list(examples.values())[:_DETAILED_NODES]:
+            node = survey.state.nodes.name(int(shortage.rows[0]))
+            yield from (f"On {node}, {_details(shortfall)}" for shortfall in shortage.shortfalls)
+            for pool in shortage.unusable_pools:
+                yield f"On {node}, pool {pool.id.name} of {pool.id.driver} is {pool.state}: {pool.detail}"
+
+    def suggest(self, survey: Survey) -> Iterator[Option]:
+        """Suggest changing a claim, deleting a taint rule, or releasing devices."""
+        return options(survey)
+
+    def node_objects(self, survey: Survey, like: Node, new: Node) -> list[tuple[str, Any]]:
+        """Give a new node the devices of its model, if the pod needs any."""
+        if evaluation_of(survey) is None:
+            return []
+        slices = NodeSlices(survey.state.objects.all(SLICES.key), like.metadata.name)
+        return [(SLICES.key, each) for each in slices.copy_to(new.metadata.name)]
+
+    def describe_scores(self, pair: ScorePair) -> str:
+        """Say which node serves the earlier alternatives of `firstAvailable`."""
+        if pair.raw[0] == pair.raw[1]:
+            return ""
+        better = pair.state.nodes.name(pair.rows[pair.raw[1] > pair.raw[0]])
+        return f"{better} has devices for earlier alternatives in firstAvailable"
+
+
+def _summary(shortage: Shortage) -> str:
+    first = shortage.shortfalls[0]
+    request = wording.request_text(first.request)
+    if len(shortage.shortfalls) > 1:
+        name = first.request.name.partition("/")[0]
+        return f"devices for no alternative of request {name} of claim {first.request.claim.metadata.name}"
+    if first.cause is None and shortage.unusable_pools:
+        return f"a resource pool that is {shortage.unusable_pools[0].state}"
+    if first.cause is None and not first.usable:
+        return f"no devices of class {first.request.spec.device_class_name}"
+    return _SUMMARIES[first.cause].format(request)
+
+
+def _details(shortfall: Shortfall) -> str:
+    request = shortfall.request
+    names: dict[str, list[str]] = {}
+    for entry, rejection in shortfall.rejected.items():
+        names.setdefault(wording.rejection_text(request, entry, rejection), []).append(entry.device.name)
+    needs = "all matching devices" if request.spec.allocation_mode == ALL else count(shortfall.needed, "device")
+    reasons = [f"{listed(devices)} {'is' if len(devices) == 1 else 'are'} {text}" for text, devices in names.items()]
+    return f"{wording.request_text(request)} needs {needs}: {'; '.join(reasons) or f'the node has {shortfall.usable}'}"
