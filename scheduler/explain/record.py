@@ -9,6 +9,8 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 import numpy as np
 
+from scheduler.api.devices import AllocationResult  # noqa: TC001 - msgspec resolves annotations at run time
+
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
@@ -84,12 +86,16 @@ class ReservationRecord(msgspec.Struct, frozen=True, omit_defaults=True):
     """What the Reserve plugins hold for the pod on a node.
 
     `volumes`: the volume of each claim that is to be bound, "provision" where it is to be made.
+    `claims`: the new allocation of each ResourceClaim, by name.
+    `devices`: the "driver/pool/device" that those allocations use, sorted. Admin access does not use a device.
     """
 
     code: str
     plugin: str = ""
     reasons: tuple[str, ...] = ()
     volumes: Mapping[str, str] = {}
+    claims: Mapping[str, AllocationResult] = {}
+    devices: tuple[str, ...] = ()
 
 
 class DecisionRecord(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -38,6 +38,7 @@ from scheduler.framework.runtime.post_filter import run_post_filters
 from scheduler.framework.status import PluginError
 from scheduler.metrics.scheduler_metrics import SchedulerMetrics
 from scheduler.testing.binding import BEHAVIORS, CaseWriters, end_of
+from scheduler.testing.deallocations import with_deallocations
 from scheduler.testing.hints import hints_of
 from scheduler.testing.reservations import reservations
 from scheduler.testing.warmup import fill, warm_up
@@ -184,7 +185,7 @@ class CaseRunner:
         if not begun:
             return failed(failure or outcome.error(""))
         held = reservations(profile, begun[0]) if failure is None else {}
-        return replace(record(begun[0], failure), reserve=held)
+        return replace(record(begun[0], failure), reserve=held, postfilter=with_deallocations(profile, begun[0]))
 
 
 def _extras(case: Mapping[str, Any], read: _Read) -> dict[str, Any]:

@@ -186,11 +186,12 @@ class DynamicResources(
                 return PostFilterResult(unschedulable("deallocation of ResourceClaim completed"))
         if (leftover := attempt.evaluation.demand.leftover) is not None:
             self._cleanup.give_up(leftover, [cycle.pod])
+            attempt.deallocating.append(claim_key(leftover))
             return PostFilterResult(unschedulable("deletion of ResourceClaim completed"))
         return PostFilterResult(unschedulable())
 
     def deallocating(self, cycle: Cycle) -> list[str]:
-        """Return the claims whose allocation PostFilter gave up, as "namespace/name"."""
+        """Return the claims that PostFilter deallocated or deleted, as "namespace/name"."""
         attempt: Attempt | None = cycle.data.get(NAME)
         return [] if attempt is None else attempt.deallocating
 
