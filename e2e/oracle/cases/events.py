@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from e2e.oracle.cases import storage_events
 from e2e.oracle.cases.case import HOST, REGION, ZONE, Object
+from e2e.oracle.cases.dra import events as device_events
 
 if TYPE_CHECKING:
     import random
@@ -60,6 +61,7 @@ def events(r: random.Random, case: Object) -> list[Event]:
         lambda: _device_class(r),
     ]
     makers += storage_events.makers(r, kinds, case["pod"])
+    makers += device_events.makers(r, kinds, case["pod"])
     made = [r.choice(makers)() for _ in range(r.choice([2, 4, 8]))]
     return [event for event in made if event is not None]
 

@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
     from e2e.oracle.cases.case import Object
 
-PROFILES = ("resources", "taints", "nodeaffinity", "basic", "ports", "spread", "interpod", "image", "volumes")
+PROFILES = ("resources", "taints", "nodeaffinity", "basic", "ports", "spread", "interpod", "image", "volumes", "dra")
 """The profiles that get them; in the others they are drawn already, or would change too much."""
 
 _OFTEN = 0.1

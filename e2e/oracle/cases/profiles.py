@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from e2e.oracle.cases import nominations, resizes
 from e2e.oracle.cases.binding import binding
 from e2e.oracle.cases.case import Case, Object
-from e2e.oracle.cases.dra import dra
+from e2e.oracle.cases.dra.profile import dra
 from e2e.oracle.cases.events import events
 from e2e.oracle.cases.nodes import basic, image, nodeaffinity, taints
 from e2e.oracle.cases.pods import interpod, spread
@@ -22,7 +22,7 @@ from e2e.oracle.cases.storage import storage
 from e2e.oracle.cases.volumes import volumes
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator, Sequence
+    from collections.abc import Callable, Iterator
 
 PROFILES = {
     "resources": resources,
@@ -38,20 +38,20 @@ PROFILES = {
     "dra": dra,
     "scoring": scoring,
 }
-"""How a case of each kind is made. The profile ``mixed`` joins several, ``combined`` does so without
-devices, ``storage`` is volumes with what is rare there, ``binding`` takes both to the end of the binding cycle,
-``sampling`` has many nodes, and ``all`` is each of this table in turn, mixed twice."""
+"""How a case of each kind is made. The profiles ``mixed`` and ``combined`` join several, ``storage`` is volumes with
+what is rare there, ``binding`` takes both to the end of the binding cycle, ``sampling`` has many nodes, and ``all`` is
+each of this table in turn, mixed twice."""
 
 
 def combined(c: Case) -> None:
-    """Several kinds at once, but no devices."""
-    mixed(c, [name for name in PROFILES if name != "dra"])
+    """Several kinds at once, with devices in a fifth of the cases."""
+    mixed(c, devices=0.2)
 
 
-def mixed(c: Case, first_of: Sequence[str] = tuple(PROFILES)) -> None:
-    """Several kinds at once; the first is one of these, and volumes and devices come only as that."""
+def mixed(c: Case, devices: float = 0.6) -> None:
+    """Several kinds at once, and devices with this probability. Volumes come only as the first kind."""
     r = c.r
-    first = r.choice(first_of)
+    first = r.choice([name for name in PROFILES if name != "dra"])
     fs = [
         first,
         *r.sample(
@@ -67,6 +67,8 @@ def mixed(c: Case, first_of: Sequence[str] = tuple(PROFILES)) -> None:
     if r.random() < 0.1:
         p = c.pod["spec"].get("priority", 0)
         c.pod["spec"]["priority"] = max(p, 10)
+    if c.p(devices):
+        dra(c)
 
 
 def tidy(c: Case) -> None:
