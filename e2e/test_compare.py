@@ -51,7 +51,7 @@ def changed(decision: dict[str, Any], path: str, value: Any) -> dict[str, Any]:
     *parents, last = path.split(".")
     place = copied
     for step in parents:
-        place = place[step]
+        place = place[int(step) if isinstance(place, list) else step]
     if value is None:
         del place[last]
     else:
@@ -208,9 +208,17 @@ def test_an_event_that_one_side_does_not_hear_of_is_told():
     assert compare(BESIDE, other).differences[0] == Difference("hints.0: events", ["NodeAdd"], ["NodeDelete"])
 
 
-def test_the_hints_of_the_plugin_of_devices_are_not_compared():
-    hints = {"NodeName": "Queue", "NodeAffinity": "QueueSkip", "DynamicResources": "Queue"}
-    assert compare(changed(BESIDE, "hints", [[{"event": "NodeAdd", "hints": hints}]]), BESIDE).differences == ()
+def test_the_hints_of_dynamic_resources_are_compared():
+    theirs, ours = (
+        changed(BESIDE, "hints", [[{"event": "NodeAdd", "hints": {"DynamicResources": answer}}]])
+        for answer in ("Queue", "QueueSkip")
+    )
+    assert compare(theirs, ours).differences == (Difference("hints.0.NodeAdd.DynamicResources", "Queue", "QueueSkip"),)
+
+
+def test_deallocated_claims_are_compared():
+    theirs = changed(REFUSED, "postfilter.deallocatedClaims", ["ns/gpu"])
+    assert compare(theirs, REFUSED).differences == (Difference("postfilter.deallocatedClaims", ["ns/gpu"], []),)
 
 
 RESERVED = {**PLACED, "reserve": {"a": {"code": "Success", "volumes": {"claim": "pv"}}}}
@@ -228,6 +236,87 @@ RESERVED = {**PLACED, "reserve": {"a": {"code": "Success", "volumes": {"claim": 
 def test_what_differs_about_reserved_volumes_is_told(path: str, value: Any, difference: str):
     comparison = compare(RESERVED, changed(RESERVED, path, value))
     assert [found.path for found in comparison.differences] == [difference]
+
+
+SHARE = {
+    "request": "r",
+    "driver": "d",
+    "pool": "p",
+    "device": "gpu-0",
+    "shareID": "one",
+    "consumedCapacity": {"memory": "1536Mi", "cores": "500m"},
+    "tolerations": [{"key": "broken", "operator": "Equal"}],
+}
+WHOLE = {"request": "r", "driver": "d", "pool": "p", "device": "gpu-1"}
+ALLOCATION = {
+    "devices": {
+        "results": [SHARE, WHOLE],
+        "config": [{"source": "FromClass", "opaque": {"driver": "d", "parameters": {"vlans": []}}}],
+    },
+    "nodeSelector": {"nodeSelectorTerms": [{"matchExpressions": [{"key": "rack", "operator": "Exists"}]}]},
+}
+ALLOCATED = {
+    **PLACED,
+    "reserve": {"a": {"code": "Success", "claims": {"gpu": ALLOCATION}, "devices": ["d/p/gpu-0", "d/p/gpu-1"]}},
+}
+RESULT = "claims.gpu.devices.results.0"
+
+
+@pytest.mark.parametrize(
+    ("path", "value", "difference"),
+    [
+        ("devices", ["d/p/gpu-0"], "devices"),
+        ("claims", None, "claims"),
+        ("claims.other", {}, "claims"),
+        ("claims.gpu.nodeSelector", None, "claims.gpu.nodeSelector"),
+        ("claims.gpu.devices.config.0.requests", ["r"], "claims.gpu.config"),
+        ("claims.gpu.devices.config.0.opaque.parameters", {}, "claims.gpu.config"),
+        ("claims.gpu.devices.results", [WHOLE, SHARE], "claims.gpu.results"),
+        (f"{RESULT}.device", "gpu-2", "claims.gpu.results"),
+        (f"{RESULT}.request", "r/first", "claims.gpu.results"),
+        (f"{RESULT}.adminAccess", True, "claims.gpu.results"),
+        (f"{RESULT}.shareID", None, "claims.gpu.results"),
+        (f"{RESULT}.consumedCapacity.memory", "1536M", "claims.gpu.results"),
+        (f"{RESULT}.consumedCapacity.cores", "500000001n", "claims.gpu.results"),
+        (f"{RESULT}.consumedCapacity.cores", "half", "claims.gpu.results"),
+        (f"{RESULT}.tolerations.0.operator", "Exists", "claims.gpu.results"),
+        (f"{RESULT}.bindingConditions", ["attached"], "claims.gpu.results"),
+    ],
+)
+def test_a_different_allocation_is_reported(path: str, value: Any, difference: str):
+    comparison = compare(ALLOCATED, changed(ALLOCATED, f"reserve.a.{path}", value))
+    assert [found.path for found in comparison.differences] == [f"reserve.a.{difference}"]
+
+
+@pytest.mark.parametrize(
+    ("path", "value"),
+    [
+        ("shareID", "another"),
+        ("consumedCapacity.memory", "1.5Gi"),
+        ("consumedCapacity.memory", "1610612736"),
+        ("consumedCapacity.cores", "5e-1"),
+        ("tolerations.0.operator", None),
+    ],
+)
+def test_an_allocation_may_be_written_in_another_way(path: str, value: Any):
+    assert compare(ALLOCATED, changed(ALLOCATED, f"reserve.a.{RESULT}.{path}", value)).verdict is Verdict.AGREED
+
+
+def test_an_empty_list_in_a_node_selector_equals_none():
+    ours = changed(ALLOCATED, "reserve.a.claims.gpu.nodeSelector.nodeSelectorTerms.0.matchFields", [])
+    assert compare(ALLOCATED, ours).verdict is Verdict.AGREED
+
+
+@pytest.mark.parametrize(
+    ("name", "allocation", "verdict"),
+    [
+        ("<extended-resources>", {"devices": {}}, Verdict.AGREED),
+        ("<extended-resources>", ALLOCATION, Verdict.DIFFERS),
+        ("other", {"devices": {}}, Verdict.DIFFERS),
+    ],
+)
+def test_only_an_empty_claim_for_extended_resources_may_be_missing(name: str, allocation: Any, verdict: Verdict):
+    assert compare(changed(ALLOCATED, f"reserve.a.claims.{name}", allocation), ALLOCATED).verdict is verdict
 
 
 def test_reservations_that_the_oracle_does_not_tell_of_are_not_compared():

@@ -6,7 +6,8 @@ import pytest
 
 from e2e.oracle import conformance, coverage
 from e2e.oracle.berth import BERTH
-from e2e.oracle.conformance import DEFAULT_PROFILES, run
+from e2e.oracle.conformance import run
+from e2e.oracle.expected import PROFILES
 
 pytestmark = pytest.mark.usefixtures("oracle")
 
@@ -14,13 +15,13 @@ CASES = 40
 GATED = [(gates, profile) for gates, profiles in coverage.GATED.items() for profile in profiles]
 
 
-@pytest.mark.parametrize("profile", DEFAULT_PROFILES)
+@pytest.mark.parametrize("profile", PROFILES)
 def test_decisions_equal_those_of_kube_scheduler(profile: str):
     report = run(profile, seed=1, n=CASES)
     assert report.ok, str(report)
 
 
-@pytest.mark.parametrize("profile", DEFAULT_PROFILES)
+@pytest.mark.parametrize("profile", PROFILES)
 def test_so_they_do_with_what_is_kept_from_earlier_decisions_and_each_checked(profile: str):
     """Each case is come to by decisions on parts of its state, and compared with a state rebuilt from scratch."""
     report = run(profile, seed=2, n=CASES // 2, berth=[*BERTH, "--self-check"])

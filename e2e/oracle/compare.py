@@ -7,9 +7,10 @@ the candidates for preemption with their victims and the budgets that they break
 these any may be taken, so victims, deletions and cleared nominations are compared for the one that was. Of a
 decision that failed with an error (``SchedulerError``) only the reason and the nodes in error count, because
 which node's error is told is random. What is reserved on the best nodes is compared where the oracle tells of it:
-code, plugin, reasons and volumes. Of the hints about a case's events the answer of every plugin is compared,
-whether it turned the pod down or not, of sampling how many nodes each attempt looked at and found to fit, and of the
-binding cycle how it ended and what it wrote.
+code, plugin, reasons, volumes, devices and each claim's allocation. So are the claims that PostFilter deallocates.
+Of the hints about a case's events the answer of every plugin is compared, whether it turned the pod down or not, of
+sampling how many nodes each attempt looked at and found to fit, and of the binding cycle how it ended and what it
+wrote.
 """
 
 from __future__ import annotations
@@ -18,11 +19,13 @@ import enum
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
+from e2e.oracle.allocations import comparable
+
 Decision = dict[str, Any]
 
 SCHEDULER_ERROR = "SchedulerError"
 _SORTED_LISTS = ("best", "prescore_skipped", "unschedulable_plugins")
-_DEVICES = "DynamicResources"
+_EXTENDED_CLAIM = "<extended-resources>"
 _FLAGS = ("score_skipped", "nominated_path")
 
 
@@ -103,13 +106,8 @@ def _labels(heard: list[Decision]) -> list[str]:
 
 
 def _hints(heard: list[Decision]) -> dict[tuple[str, str], str]:
-    """By event and plugin, except for the plugin of devices, whose decisions are not compared either."""
-    return {
-        (event["event"], plugin): answer
-        for event in heard
-        for plugin, answer in event["hints"].items()
-        if plugin != _DEVICES
-    }
+    """By event and plugin."""
+    return {(event["event"], plugin): answer for event in heard for plugin, answer in event["hints"].items()}
 
 
 def _value(found: list[Difference], path: str, expected: Any, actual: Any) -> None:
@@ -197,9 +195,22 @@ def _reserve(found: list[Difference], expected: Decision, actual: Decision) -> N
     """What is held on each of the best nodes, where the pod has anything that the Reserve plugins look at."""
     for node, want in (expected.get("reserve") or {}).items():
         have = (actual.get("reserve") or {}).get(node) or {"code": "Success"}
-        for field, nothing in (("code", ""), ("plugin", ""), ("reasons", []), ("volumes", {})):
+        for field, nothing in (("code", ""), ("plugin", ""), ("reasons", []), ("volumes", {}), ("devices", [])):
             path = f"reserve.{node}.{field}"
             _value(found, path, want.get(field) or nothing, have.get(field) or nothing)
+        _claims(found, f"reserve.{node}.claims", want.get("claims") or {}, have.get("claims") or {})
+
+
+def _claims(found: list[Difference], path: str, expected: Decision, actual: Decision) -> None:
+    # A deliberate difference: if a pod has claims and device plugins provide all its extended resources, kube-scheduler
+    # reserves an empty claim for those resources, on which its PreBind then fails.
+    if expected.get(_EXTENDED_CLAIM) == {"devices": {}} and _EXTENDED_CLAIM not in actual:
+        expected = {claim: allocation for claim, allocation in expected.items() if claim != _EXTENDED_CLAIM}
+    _value(found, path, sorted(expected), sorted(actual))
+    for claim in sorted(expected.keys() & actual.keys()):
+        want, have = comparable(expected[claim]), comparable(actual[claim])
+        for field in sorted(want.keys() | have.keys()):
+            _value(found, f"{path}.{claim}.{field}", want.get(field), have.get(field))
 
 
 def _in_error(decision: Decision) -> list[str]:

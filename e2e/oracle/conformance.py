@@ -30,7 +30,6 @@ from e2e.oracle.compare import Comparison, Decision, Difference, Verdict, compar
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
-DEFAULT_PROFILES = expected.PROFILES[: expected.PROFILES.index("combined") + 1]
 KEEP = Path("build/conformance")
 SHOWN_DIFFERENCES = 12
 BATCH = 2000
@@ -224,7 +223,7 @@ def _common_paths(reports: list[Report]) -> str:
         seen = set()
         for difference in failure.differences:
             parts = difference.path.split(".")
-            if parts[0] in ("feasible", "infeasible") and len(parts) > 1:
+            if parts[0] in ("feasible", "infeasible", "reserve") and len(parts) > 1:
                 parts[1] = "*"
             seen.add(".".join(parts))
         paths.update(seen)
@@ -235,8 +234,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
     """The command line; returns the exit code."""
     parser = argparse.ArgumentParser(prog="python -m e2e.oracle.conformance", description=__doc__)
     parser.formatter_class = argparse.RawDescriptionHelpFormatter
-    profiles = f"one of {', '.join(expected.PROFILES)} (default: the first {len(DEFAULT_PROFILES)}), comma-separated"
-    parser.add_argument("--profile", default=",".join(DEFAULT_PROFILES), help=profiles)
+    profiles = f"one of {', '.join(expected.PROFILES)} (default: all), comma-separated"
+    parser.add_argument("--profile", default=",".join(expected.PROFILES), help=profiles)
     parser.add_argument("-n", type=int, default=200, help="cases of each profile (default %(default)s)")
     parser.add_argument("--seed", type=int, default=1, help="seed of the generator (default %(default)s)")
     parser.add_argument("--case", type=Path, metavar="FILE", help="compare the cases of this file instead")

@@ -33,7 +33,7 @@ PROFILES = (
     "dra",
     "mixed",
 )
-"""All profiles of the generator; what needs no devices first."""
+"""All profiles of the generator."""
 
 
 def generate(profile: str, n: int, seed: int, first: int = 0) -> list[bytes]:

@@ -13,14 +13,13 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from e2e.oracle import expected
 from e2e.oracle.berth import REPOSITORY
-from e2e.oracle.conformance import DEFAULT_PROFILES
 
 if TYPE_CHECKING:
     from pathlib import Path
 
 DIRECTORY = REPOSITORY / "tests" / "conformance" / "recordings"
-CASES = dict.fromkeys(DEFAULT_PROFILES, 30) | {"sampling": 8}
-"""How many cases are recorded for each profile. Sampling cases have hundreds of nodes."""
+CASES = dict.fromkeys(expected.PROFILES, 30) | {"sampling": 8, "dra": 120}
+"""How many cases are recorded for each profile. Sampling cases have hundreds of nodes; devices have many features."""
 _SEED = 3
 """Differs from the seeds of the live conformance tests, so the recordings add cases to theirs."""
 

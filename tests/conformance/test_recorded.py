@@ -8,10 +8,10 @@ import pytest
 
 from e2e.oracle import recorded
 from e2e.oracle.compare import Verdict
-from e2e.oracle.conformance import DEFAULT_PROFILES, check
+from e2e.oracle.conformance import check
 
 
-@pytest.mark.parametrize("profile", DEFAULT_PROFILES)
+@pytest.mark.parametrize("profile", recorded.CASES)
 def test_decisions_match_the_recording(profile: str):
     report = check(profile, *recorded.load(profile))
     assert report.ok, str(report)
@@ -26,3 +26,39 @@ def test_a_score_that_differs_by_one_point_fails():
     report = check("scoring", [cases[index]], [json.dumps(decision).encode()])
     assert not report.ok
     assert [difference.path for difference in report.failures[0].differences] == [f"feasible.{node}.total"]
+
+
+def test_an_allocation_of_another_device_fails():
+    case, decision, node, claim = next(
+        (case, decision, node, claim)
+        for case, line in zip(*recorded.load("dra"), strict=True)
+        for decision in [json.loads(line)]
+        for node, held in decision.get("reserve", {}).items()
+        for claim, allocation in held.get("claims", {}).items()
+        if allocation["devices"]
+    )
+    decision["reserve"][node]["claims"][claim]["devices"]["results"][0]["device"] = "another"
+    (failure,) = check("dra", [case], [json.dumps(decision).encode()]).failures
+    assert [difference.path for difference in failure.differences] == [f"reserve.{node}.claims.{claim}.results"]
+
+
+@pytest.mark.parametrize(
+    "field",
+    [
+        "<extended-resources>",
+        "FromClaim",
+        "FromClass",
+        "SchedulerError",
+        "SchedulingGated",
+        "adminAccess",
+        "bindingConditions",
+        "consumedCapacity",
+        "deallocatedClaims",
+        "invalid resource pools were encountered",
+        "r0/s1",
+        "resource.k8s.io/ResourceClaimUpdate",
+        "tolerations",
+    ],
+)
+def test_the_recorded_decisions_about_devices_include(field: str):
+    assert any(f'"{field}"' in json.dumps(json.loads(line)) for line in recorded.load("dra").decisions)
