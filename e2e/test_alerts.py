@@ -35,6 +35,7 @@ COUNTERS = {
     "BerthPluginErrors": 'berth_plugin_errors_total{plugin="Custom"}',
     "BerthFastPathErrors": "berth_fast_path_errors_total{}",
     "BerthPreemptionBacksOff": "berth_preemption_backoffs_total{}",
+    "BerthDeviceAllocatedTwice": 'berth_device_conflicts_total{driver="gpu.example.com"}',
 }
 
 

@@ -22,6 +22,14 @@ if TYPE_CHECKING:
 
 EVERYTHING = VALUES["everything"]
 READ = frozenset({"get", "list", "watch"})
+CLAIM_WRITES = {
+    *(("resource.k8s.io", "resourceclaims", verb) for verb in ("create", "patch", "delete")),
+    *(
+        ("resource.k8s.io", f"resourceclaims/{sub}", verb)
+        for sub in ("status", "binding")
+        for verb in ("update", "patch")
+    ),
+}
 
 each_values_file = pytest.mark.parametrize("values", VALUES.values(), ids=VALUES.keys())
 
@@ -308,7 +316,7 @@ def test_the_cluster_role_reads_what_the_scheduler_watches_and_no_more(helm: Hel
     assert reads == {(resource.group, resource.plural) for resource in resources} | {(GROUP, PLURAL)}
 
 
-def test_the_cluster_role_writes_bindings_status_volumes_events_and_reviews_and_no_more(helm: Helm) -> None:
+def test_the_cluster_role_writes_bindings_status_volumes_claims_events_and_reviews_and_no_more(helm: Helm) -> None:
     role = one(helm.render(), "ClusterRole", "kube-system:berth")
     assert {permission for permission in allowed(role) if permission[2] not in READ} == {
         ("", "pods/binding", "create"),
@@ -321,12 +329,20 @@ def test_the_cluster_role_writes_bindings_status_volumes_events_and_reviews_and_
         ("authentication.k8s.io", "tokenreviews", "create"),
         ("authorization.k8s.io", "subjectaccessreviews", "create"),
         (GROUP, f"{PLURAL}/status", "patch"),
+        *CLAIM_WRITES,
     }
 
 
 def test_without_preemption_no_pod_may_be_deleted(helm: Helm) -> None:
     without = allowed(one(helm.render("--set", "rbac.preemption=false"), "ClusterRole", "kube-system:berth"))
     assert allowed(one(helm.render(), "ClusterRole", "kube-system:berth")) - without == {("", "pods", "delete")}
+
+
+@pytest.mark.parametrize(("value", "removed"), [("false", CLAIM_WRITES), ("null", set())], ids=["off", "absent"])
+def test_only_rbac_devices_false_removes_the_claim_writes(helm: Helm, value: str, removed: set[object]) -> None:
+    """The value is absent after `helm upgrade --reuse-values` from 0.1.0."""
+    without = allowed(one(helm.render("--set", f"rbac.devices={value}"), "ClusterRole", "kube-system:berth"))
+    assert allowed(one(helm.render(), "ClusterRole", "kube-system:berth")) - without == removed
 
 
 def test_only_to_annotate_decisions_may_pods_be_patched(helm: Helm) -> None:

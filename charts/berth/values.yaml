@@ -85,6 +85,8 @@ rbac:
   create: true
   # -- Allow deleting Pods, which preemption does to its victims. Without it, disable the plugin DefaultPreemption too.
   preemption: true
+  # -- Allow writing ResourceClaims, which device allocation does. Without it, Pods that need devices stay pending.
+  devices: true
   # -- Rules added to the scheduler's ClusterRole, for plugins of your own.
   extraRules: []
   # -- Subjects that may read the metrics endpoints (for example Prometheus' ServiceAccount).

@@ -117,6 +117,13 @@ spec:
           annotations:
             summary: Preemption evicts Pods without placing the preemptor.
             description: Another scheduler may be refilling the freed capacity. The pending Pod's events have the details.
+        - alert: BerthDeviceAllocatedTwice
+          expr: {{ include "berth.increased" (printf "berth_device_conflicts_total{%s}" $job) }}
+          labels:
+            severity: warning
+          annotations:
+            summary: A device was allocated to more claims than it can serve.
+            description: Another scheduler may be allocating devices of driver {{ "{{ $labels.driver }}" }} too. The claims have DeviceAllocatedTwice events. If both still hold the device, delete the Pods of one.
     {{- with .Values.prometheusRule.additionalGroups }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

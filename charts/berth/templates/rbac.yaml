@@ -23,7 +23,7 @@ rules:
     resources: [storageclasses, csinodes, csidrivers, csistoragecapacities, volumeattachments]
     verbs: [get, list, watch]
   - apiGroups: [resource.k8s.io]
-    resources: [deviceclasses, resourceclaims, resourceslices]
+    resources: [deviceclasses, devicetaintrules, resourceclaims, resourceclaimtemplates, resourceslices]
     verbs: [get, list, watch]
   {{- if .Values.schedulerProfiles.enabled }}
   # What changes profiles while the scheduler runs; it is told there what came of it.
@@ -51,6 +51,17 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumes, persistentvolumeclaims]
     verbs: [patch]
+  {{- /* The value is absent after `helm upgrade --reuse-values` from a release without it. */}}
+  {{- if ne (toString .Values.rbac.devices) "false" }}
+  # Device allocation. Claims are patched for their finalizer, and created and deleted for extended resources.
+  - apiGroups: [resource.k8s.io]
+    resources: [resourceclaims]
+    verbs: [create, patch, delete]
+  # The API server checks resourceclaims/binding when status.allocation or status.reservedFor changes.
+  - apiGroups: [resource.k8s.io]
+    resources: [resourceclaims/status, resourceclaims/binding]
+    verbs: [update, patch]
+  {{- end }}
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
