@@ -89,6 +89,7 @@ TOOLS: dict[str, Tool] = {
         ),
         on_demand=True,
     ),
+    "celoracle": Tool(package="./oracle/cmd/celoracle", sources=(HERE / "oracle" / "cmd" / "celoracle",)),
     "bench": Tool(package="./perf/bench", sources=(HERE / "perf" / "bench", _CLUSTER)),
     "sessions": Tool(package="./sessions/cmd/sessions", sources=(HERE / "sessions" / "cmd" / "sessions", _CLUSTER)),
     "kubelet": Tool(

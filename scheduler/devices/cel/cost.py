@@ -34,7 +34,23 @@ _ELEMENTS: Final = frozenset({"_[_]", "_[?_]", "_?._", "first", "last"})
 _CHOICES: Final = frozenset({"_?_:_", "orValue", "or", "value", "of", "dyn"})
 _PAIRWISE: Final = frozenset({"distinct", "contains", "intersects", "equivalent", "indexOf", "lastIndexOf"})
 _SORTS: Final = frozenset({"sort", "@sortByAssociatedKeys"})
-_PATTERNS: Final = frozenset({"matches", "find", "findAll"})
+_CALLS: Final = dict.fromkeys(
+    (
+        "matches",
+        "find",
+        "findAll",
+        "ip",
+        "isIP",
+        "isCanonical",
+        "cidr",
+        "isCIDR",
+        "masked",
+        "containsIP",
+        "containsCIDR",
+    ),
+    4,
+)
+"""The slow functions, in multiples of an ordinary call into Python."""
 
 
 class _Size(NamedTuple):
@@ -102,7 +118,7 @@ class _Estimate:
         if node.kind in ("list", "map"):
             # Charging for all of it also limits the size of its type, which the checker spells out.
             size = _largest(args).repeated(len(args))
-            self._charge(times * size.weight)
+            self._charge(times * size.weight * (4 if node.kind == "map" else 1))
             return size
         if node.args[0].kind == "variable" and node.args[0].name.lstrip(".") == "device":
             return _FIELDS.get(node.name, _Size((), MAX_TEXT))
@@ -137,9 +153,12 @@ class _Estimate:
             cost += max(weights) * (args[0].length if name == "distinct" else weights[-1])
         if name in _SORTS:
             cost *= 1 + args[0].length.bit_length()
-        if name in _PATTERNS or name in self._in_python:
-            calls = 3 if name in _PATTERNS else 1
-            cost += calls * _PYTHON_CALL + _PYTHON_ITEM * sum(size.weight for size in args if size.lengths) + 32 * text
+        if name in _CALLS or name in self._in_python:
+            cost += (
+                _CALLS.get(name, 1) * _PYTHON_CALL
+                + _PYTHON_ITEM * sum(size.weight for size in args if size.lengths)
+                + 32 * text
+            )
         return cost
 
     def _charge(self, cost: int) -> None:

@@ -134,6 +134,16 @@ def _sum(items: list[Any]) -> object:
     return total
 
 
+def _contains(parse: Callable[[str], network.Address | network.Cidr]) -> Callable[[network.Cidr, str], bool]:
+    def contains(cidr: network.Cidr, text: str) -> bool:
+        try:
+            return cidr.contains(parse(text))
+        except ValueError:
+            raise ValueError(NO_OVERLOAD) from None  # Kubernetes loses the reason here too
+
+    return contains
+
+
 def _optional(name: str, required: tuple[str, ...], last: str, result: str, function: Any) -> list[Overload]:
     """Return the overloads without and with a last parameter."""
     return [Overload(name, required, result, function), Overload(name, (*required, last), result, function)]
@@ -209,13 +219,15 @@ OVERLOADS: Final = (
     Overload("cidr", (_STRING,), CIDR, network.parse_cidr),
     Overload("isCIDR", (_STRING,), _BOOL, _succeeds(network.parse_cidr)),
     Overload(".containsIP", (CIDR, IP), _BOOL, network.Cidr.contains),
-    Overload(".containsIP", (CIDR, _STRING), _BOOL, lambda cidr, text: cidr.contains(network.parse_address(text))),
+    Overload(".containsIP", (CIDR, _STRING), _BOOL, _contains(network.parse_address)),
     Overload(".containsCIDR", (CIDR, CIDR), _BOOL, network.Cidr.contains),
-    Overload(".containsCIDR", (CIDR, _STRING), _BOOL, lambda cidr, text: cidr.contains(network.parse_cidr(text))),
+    Overload(".containsCIDR", (CIDR, _STRING), _BOOL, _contains(network.parse_cidr)),
     Overload(".ip", (CIDR,), IP, lambda cidr: cidr.address),
     Overload(".prefixLength", (CIDR,), _INT, lambda cidr: cidr.length),
     Overload(".masked", (CIDR,), CIDR, network.Cidr.masked),
-    *(Overload("@string", (type_,), _STRING, str) for type_ in (IP, CIDR)),
+    *(Overload("@string", (type_,), _STRING, str) for type_ in (_STRING, _INT, IP, CIDR)),
+    Overload("@string", (_BOOL,), _STRING, lambda value: "true" if value else "false"),
+    Overload("@string", ("double",), _STRING, strings.of_double),
 )
 NAMES: Final = frozenset(overload.name for overload in OVERLOADS)
 

@@ -20,7 +20,8 @@ TOO_EXPENSIVE: Final = "operation cancelled: the regular expressions are too exp
 
 _REPETITION: Final = re.compile(r"\{([0-9]{1,4})(?:,([0-9]{0,4}))?\}")
 _MAX_REPETITION: Final = 1000  # RE2's limit, also for nested repetitions
-_UNICODE_CLASS: Final = 300
+# Instructions for a class such as [^a], and for one such as \pL.
+_CLASS, _UNICODE_CLASS = 10, 1500
 
 
 class _Meter(threading.local):
@@ -62,8 +63,9 @@ def _charged(text: str, pattern: str, reading: int) -> list[str]:
 
 def _program_size(pattern: str) -> int:
     counts = [max(int(low), int(high or 0), 1) for low, high in _REPETITION.findall(pattern)]
-    size = len(pattern) + sum(counts)
+    unicode_classes = pattern.count("\\p") + pattern.count("\\P")
+    size = len(pattern) + (unicode_classes + sum(counts)) * (_UNICODE_CLASS if unicode_classes else _CLASS)
     factor = 1
     for group in re.finditer(r"\)" + _REPETITION.pattern, pattern):
         factor = min(factor * max(int(group[1]), int(group[2] or 0), 1), _MAX_REPETITION)
-    return size * factor * (_UNICODE_CLASS if "\\p" in pattern or "\\P" in pattern else 1)
+    return size * factor

@@ -17,7 +17,7 @@ _DEVICE: Final = {"device.attributes": _DOMAINS, "device.capacity": _DOMAINS}
 def names_read(root: Node) -> frozenset[str] | None:
     """Return the unqualified names that the checked expression can read, or None if it may read any.
 
-    The names are known if the device's maps are only ever bound to variables, or looked into with constant names.
+    The names are known if a domain's map is only ever bound to a variable, or looked into with constant names.
     """
     names: set[str | None] = set()
     if _depth(root, _DEVICE, names) != _OTHER or None in names:
@@ -30,7 +30,10 @@ def _depth(node: Node, scope: Mapping[str, int], names: set[str | None]) -> int:
     if node.kind == "variable":
         return scope.get(node.name.lstrip("."), _OTHER)
     if node.is_binding:
-        return _depth(node.args[4], {**scope, node.name: _depth(node.args[1], scope, names)}, names)
+        bound = _depth(node.args[1], scope, names)
+        if bound == _DOMAINS:
+            names.add(None)  # its default depends on whether it is empty
+        return _depth(node.args[4], {**scope, node.name: bound}, names)
     # A loop variable that shadows a map is taken for that map, which only adds names.
     depths = [_depth(arg, scope, names) for arg in node.args]
     if not any(depths):

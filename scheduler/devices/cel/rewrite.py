@@ -24,10 +24,11 @@ INVOKE: Final = "berth.invoke"
 
 _DOMAIN_MAPS: Final = frozenset({"device.attributes", "device.capacity"})
 _LOOKUPS: Final = ("_[_]", "_[?_]", "_?._")
-_TAKE_BYTES: Final = frozenset({"size", "string", "_+_", "_<_", "_<=_", "_>_", "_>=_"})
+_TAKE_BYTES: Final = frozenset({"size", "_+_", "_<_", "_<=_", "_>_", "_>=_"})
 _PASS_QUANTITIES: Final = frozenset(
     {*_LOOKUPS, "_?_:_", "_+_", "or", "orValue", "value", "optional.of", "first", "last", "slice", "reverse", "flatten"}
 )
+_REFUSED_OPERANDS: Final = {"string": ("duration", "timestamp"), "type": (IP, CIDR), "getMilliseconds": ("duration",)}
 _NO_OVERLOAD: Final = call(INVOKE, constant(""), Node("list"))
 
 
@@ -91,11 +92,12 @@ class _Rewriter:
             operand = operand.args[0]
         if not _is_map(operand, maps):
             return None
-        if node.kind == "has":
-            return constant(True)
         key = self.visit(node.args[1], maps) if node.kind == "call" else constant(node.name)
-        names = method("orValue", call("_[?_]", self._operand(operand, maps, whole=True), key), Node("map"))
-        return call("optional.of", names) if optional or node.name in _LOOKUPS[1:] else names
+        if node.args[-1].type == "dyn":
+            key = self._let(key, _plain)
+        domains = self._operand(operand, maps, whole=True)
+        optional = optional or node.name in _LOOKUPS[1:]
+        return self._let(key, lambda domain: _lookup(domains, domain, has=node.kind == "has", optional=optional))
 
     def _call(self, node: Node, args: tuple[Node, ...]) -> Node:
         name, types = node.name, [arg.type for arg in node.args]
@@ -107,7 +109,9 @@ class _Rewriter:
         _keep_quantities_typed(node)
         if name in ("matches", "find", "findAll"):
             return self._pattern(name, args)
-        if name == "string" and types[0] in (IP, CIDR):
+        if name in _REFUSED_OPERANDS and types[0] in _REFUSED_OPERANDS[name]:
+            raise unsupported(f"{name}() of a {types[0]}")
+        if name == "string" and types[0] in ("dyn", "double", IP, CIDR):
             return _invoke("@string", *args)
         if name in strings.CONVERSIONS and types[0] in ("string", "dyn"):
             return call(name, self._let(args[0], lambda value: _convertible(value, name)))
@@ -118,12 +122,18 @@ class _Rewriter:
         name, args = node.name, node.args
         if name == "_==_" and types[0] in {"dyn", *OPAQUE} and types[1] not in {"null", *OPAQUE}:
             return self._let(args[0], lambda left: self._let(args[1], lambda right: _equals(left, right)))
+        if name == "_==_" and all(type_.startswith("optional") for type_ in types):
+            return self._let(args[0], lambda left: self._let(args[1], lambda right: _optionals_equal(left, right)))
+        if name == "_[?_]" and types[1] == "dyn":
+            return call(name, args[0], self._let(args[1], _plain))
         if name in _TAKE_BYTES and set(types) == {"dyn"}:
             return replace(node, args=(self._let(args[0], _plain), *args[1:]))
         if name in ("sort", "@sortByAssociatedKeys") and types[-1] in ("dyn", "list(dyn)"):
             return replace(node, args=(*args[:-1], _invoke("@comparable", args[-1])))
-        if name == "type" and types[0] in (IP, CIDR):
-            raise unsupported(f"type() of a {types[0]}")
+        if name == "@in" and args[1].kind == "list" and all(item.kind == "constant" for item in args[1].args):
+            # cel-go makes such a list a hash set, which fails for a version, and skips the test if it is empty.
+            item = self._let(args[0], _plain) if types[0] == "dyn" else args[0]
+            return call(name, item, args[1]) if args[1].args else constant(False)
         return node
 
     def _pattern(self, name: str, args: tuple[Node, ...]) -> Node:
@@ -146,6 +156,17 @@ class _Rewriter:
 
 def _is_map(node: Node, maps: frozenset[str]) -> bool:
     return node.kind == "variable" and node.name.lstrip(".") in maps
+
+
+def _lookup(domains: Node, domain: Node, *, has: bool, optional: bool) -> Node:
+    found = call("_[?_]", domains, domain)
+    names = method("orValue", found, Node("map"))
+    with_default = constant(True) if has else call("optional.of", names) if optional else names
+    if domains.name in _DOMAIN_MAPS:
+        return with_default
+    # cel-go replaces an empty map that is bound to a variable with an ordinary one, which has no default.
+    ordinary = constant(False) if has else found if optional else call("_[_]", domains, domain)
+    return call("_?_:_", call("_==_", call("size", domains), constant(0)), ordinary, with_default)
 
 
 def _keep_quantities_typed(node: Node) -> None:
@@ -179,3 +200,8 @@ def _convertible(value: Node, type_: str) -> Node:
 def _equals(left: Node, right: Node) -> Node:
     other_type = call("_&&_", call("!_", _has_type(right, b"")), call("_!=_", right, constant(None)))
     return call("_?_:_", call("_&&_", _has_type(left, b""), other_type), _NO_OVERLOAD, call("_==_", left, right))
+
+
+def _optionals_equal(left: Node, right: Node) -> Node:
+    both = call("_&&_", method("hasValue", left), method("hasValue", right))
+    return call("_?_:_", both, _equals(method("value", left), method("value", right)), call("_==_", left, right))

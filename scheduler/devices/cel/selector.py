@@ -32,6 +32,7 @@ _IN_PYTHON: Final = strings.CONVERSIONS | {"sort", "@sortByAssociatedKeys", "str
 )
 _UNSUPPORTED: Final = {
     **{name: f"{name}()" for name in ("url", "isURL", "format", "bytes", "unwrap", "unwrapOpt")},
+    "exists_one": "exists_one() with two variables, another name for existsOne(),",
     "validate": "the format library",
     "named": "the format library",
     "cel.@mapInsert": "transformMap() or transformMapEntry()",
@@ -163,6 +164,8 @@ def _as_in_go(message: str) -> str:
         return f"no such key: {missing[2]}. {_HINT}"
     if message.startswith("No matching overloads found"):
         return functions.NO_OVERLOAD
+    if message == "double out of int64 range":
+        return "integer overflow"
     if message == "Iteration budget exceeded":
         return (
             f"operation cancelled: the expression is too expensive: it needs {cost.MAX_ITERATIONS} iterations or more"

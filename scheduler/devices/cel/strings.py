@@ -5,7 +5,9 @@ Source: github.com/google/cel-go/ext/strings.go and common/types/string.go.
 
 from __future__ import annotations
 
+import math
 import re
+from decimal import Decimal
 from string import ascii_lowercase, ascii_uppercase
 from typing import Final
 
@@ -18,9 +20,10 @@ UPPER: Final = str.maketrans(ascii_lowercase, ascii_uppercase)
 _ESCAPES: Final = {ord(raw): "\\" + letter for raw, letter in zip('\a\b\f\n\r\t\v\\"', 'abfnrtv\\"', strict=True)}
 _DECIMAL: Final = r"(?:[0-9]++\.?[0-9]*+|\.[0-9]++)"
 _CONVERTIBLE: Final = {
+    "bool": re.compile(r"[01tTfF]|[tT]rue|TRUE|[fF]alse|FALSE"),
     "int": re.compile(r"[+-]?[0-9]+"),
     "uint": re.compile(r"[0-9]+"),
-    "double": re.compile(rf"[+-]?(?:(?P<finite>{_DECIMAL}(?:e[+-]?[0-9]+)?)|inf|infinity)|nan", re.I | re.ASCII),
+    "double": re.compile(rf"(?ai)[+-]?(?:(?P<finite>{_DECIMAL}(?:e[+-]?[0-9]+)?)|inf|infinity)|nan"),
     "duration": re.compile(rf"[+-]?(?:0|(?:{_DECIMAL}(?:ns|us|ms|s|m|h))+)"),
     "timestamp": re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:[0-5]\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)", re.ASCII),
 }
@@ -30,9 +33,20 @@ CONVERSIONS: Final = frozenset(_CONVERTIBLE)
 def convertible(text: str, type_: str) -> str:
     """Return `text` if Go converts it to the type. The library accepts more, such as spaces around a number."""
     match = _CONVERTIBLE[type_].fullmatch(text)
-    if match is None or (match.lastgroup == "finite" and abs(float(text)) == float("inf")):
+    if match is None or (match.lastgroup == "finite" and math.isinf(float(text))):
         raise ValueError(f"type conversion error from 'string' to '{type_}'")
-    return text
+    return text.lower() if type_ == "bool" else text
+
+
+def of_double(number: float) -> str:
+    """Return the number as Go's `%g` writes it."""
+    if not math.isfinite(number):
+        return "NaN" if math.isnan(number) else "+Inf" if number > 0 else "-Inf"
+    shortest = Decimal(repr(number)).normalize()
+    if -4 <= shortest.adjusted() < 6:
+        return f"{shortest:f}"
+    digits, exponent = f"{shortest:e}".split("e")
+    return f"{digits}e{int(exponent):+03}"
 
 
 def char_at(text: str, index: int) -> str:

@@ -173,7 +173,8 @@ def _expression(node: Node, ids: Iterator[int]) -> bytes:
             receiver = _field(1, args.pop(0)) if node.member else b""
             number, body = 6, receiver + _field(2, node.name) + b"".join(_field(3, arg) for arg in args)
         case "list":
-            number, body = 7, b"".join([_field(1, arg) for arg in args] + [_field(2, at) for at in node.optional])
+            positions = b"".join(map(_varint, node.optional))
+            number, body = 7, b"".join([*(_field(1, arg) for arg in args), _field(2, positions)])
         case "map":
             entries = (
                 _field(1, next(ids)) + _field(3, key) + _field(4, value) + _field(5, at in node.optional)

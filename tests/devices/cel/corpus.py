@@ -1,0 +1,161 @@
+"""Expressions and devices for comparing Berth's CEL environment with Kubernetes'."""
+
+from __future__ import annotations
+
+import json
+import re
+from functools import cache
+from pathlib import Path
+
+import msgspec
+
+from scheduler.api.devices import Device
+from scheduler.devices.cel import CompileError, EvaluationError, compile_selector
+
+HERE = Path(__file__).parent
+RECORDING = HERE / "answers.jsonl"
+DRIVER = "gpu.example.com"
+INVALID = "invalid"
+
+
+def published(driver=DRIVER, *, shared=False, capacity=None, **attributes):
+    """Return a device as JSON. An attribute in a list is a version."""
+
+    def attribute(value):
+        if isinstance(value, list):
+            return {"version": value[0]}
+        return {{bool: "bool", int: "int", str: "string"}[type(value)]: value}
+
+    device = {
+        "name": "device",
+        "attributes": {name: attribute(value) for name, value in attributes.items()},
+        "capacity": {name: {"value": value} for name, value in (capacity or {}).items()},
+        "allowMultipleAllocations": shared,
+    }
+    return {"driver": driver, "device": device}
+
+
+DEVICES = [
+    published(
+        model="a100",
+        index=0,
+        healthy=True,
+        version=["1.2.3+build"],
+        firmware=["1.2.3"],
+        cores="108",
+        modes="mig,mps",
+        uuid="GPU-0a1b2c3d-0000-4000-8000-0123456789ab",
+        address="10.1.2.3",
+        built="2024-06-01T12:00:00Z",
+        capacity={"memory": "40Gi", "share": "500m"},
+        **{"resource.kubernetes.io/pcieRoot": "pci0000:00"},
+    ),
+    published(
+        shared=True,
+        index=3,
+        healthy=False,
+        version=["2.0.0-rc.1"],
+        firmware=["0.9.0"],
+        cores="1k",
+        modes=" MIG",
+        uuid="x",
+        address="2001:db8::1",
+        built="2025-02-03T04:05:06.7+01:00",
+        capacity={f"{DRIVER}/memory": "80Gi", "share": "2", "other.example.com/slots": "0"},
+        **{f"{DRIVER}/model": "h100", "plain/name": "x"},
+    ),
+    published(model=" TéSLA É ", index=-1, healthy="yes", version="1.2.3", capacity={"memory": "1536Mi"}),
+    published("net.example.com", model="a100", capacity={"memory": "1Gi"}),
+    published(),
+]
+
+_LINES = [line for line in (HERE / "expressions.txt").read_text("utf-8").splitlines() if line and line[0] != "#"]
+EXPRESSIONS = [
+    *_LINES,
+    " || ".join(f"$A.index == {number}" for number in range(1, 150)),
+    "".join(f"cel.bind(v{number}, $A.index + {number}, " for number in range(12)) + "v11 == 11" + ")" * 12,
+    "".join(f"$A.index == {number} ? {str(number > 0).lower()} : " for number in range(20)) + "false",
+    "// it's a comment\nhas(device.driver) &&\n  $A.healthy // has(device.driver)",
+]
+
+UNSUPPORTED = {
+    'url("https://example.com").getHost() == ""': "url()",
+    'isURL("x")': "isURL()",
+    '"%d".format([1]) == "1"': "format()",
+    'format.dns1123Label().validate("a").hasValue()': "the format library",
+    'b"a".size() == 1': "the bytes type",
+    "type($A.version) == bytes": "the bytes type",
+    'bytes("a").size() == 1': "bytes()",
+    "optional.unwrap([optional.of(1)]) == [1]": "unwrap()",
+    "[1].transformMap(i, v, v).size() == 1": "transformMap()",
+    "[1].exists_one(i, v, v == 1)": "exists_one() with two variables",
+    '"\\x00" == ""': "a NUL character",
+    "[1].all(device, device == 1)": "another variable named device",
+    "google.protobuf.Int64Value{value: 1} == 1": "the message google.protobuf.Int64Value",
+    '[device.attributes][0]["none"].size() == 0': "passing on device.attributes",
+    'string(duration("1s")) == "1s"': "string() of a duration",
+    'duration("1s").getMilliseconds() == 1000': "getMilliseconds() of a duration",
+    'type(ip("::1")) == type(cidr("::/0"))': "type() of a net.IP",
+    '[quantity("1k")] == [quantity("1000")]': "_==_ with (list(kubernetes.Quantity))",
+    '[quantity("1k"), quantity("1000")].distinct().size() == 1': "distinct with",
+    'sets.contains([quantity("1k")], [quantity("1000")])': "sets.contains with",
+    'dyn(quantity("1k")) == dyn(quantity("1000"))': "dyn with",
+    "$A.?missing.orValue($C.memory) == $A.index": "orValue with",
+    "$C.memory == $A.index": "_==_ with (kubernetes.Quantity, dyn)",
+}
+"""Expressions that Kubernetes compiles, each with the start of Berth's reason for refusing it."""
+
+# The errors that Berth words exactly as Go does. Of the others, only the failure itself is compared.
+_SAME_WORDS = re.compile(
+    r"no such key|no such overload$|index out of range|invalid substring|integer overflow|cannot convert value"
+    r"|quantit|Version|Major|Minor|Invalid char|Prerelease|strconv|short version|called on empty"
+)
+
+
+def expand(expression):
+    return expression.replace("$A", f'device.attributes["{DRIVER}"]').replace("$C", f'device.capacity["{DRIVER}"]')
+
+
+def decoded(device):
+    """Return the arguments of `Selector.matches` for a device as JSON."""
+    return device["driver"], msgspec.convert(device["device"], Device)
+
+
+def evaluate(expression, device=DEVICES[0]):
+    return compile_selector(expand(expression)).matches(*decoded(device))
+
+
+def berth_answer(expression, devices=DEVICES):
+    """Return INVALID, or for each device a boolean or the text of an error."""
+    try:
+        selector = compile_selector(expand(expression))
+    except CompileError:
+        return INVALID
+    results = []
+    for device in devices:
+        try:
+            results.append(selector.matches(*decoded(device)))
+        except EvaluationError as error:
+            results.append(str(error))
+    return results
+
+
+def shortened(result):
+    """Return a result without the advice that follows a missing key."""
+    return result.partition(". consider using")[0] if isinstance(result, str) else result
+
+
+def agree(berth, kubernetes):
+    if INVALID in (berth, kubernetes):
+        return berth == kubernetes
+    return all(
+        shortened(ours) == shortened(theirs)
+        or (isinstance(ours, str) and isinstance(theirs, str) and not _SAME_WORDS.match(theirs))
+        for ours, theirs in zip(berth, kubernetes, strict=True)
+    )
+
+
+@cache
+def recorded():
+    """Return Kubernetes' answer to each expression."""
+    return dict(map(json.loads, RECORDING.read_text("utf-8").splitlines()))

@@ -1,0 +1,43 @@
+import pytest
+
+from scheduler.devices.cel import compile_selector
+from tests.devices.cel.corpus import expand
+
+
+@pytest.mark.parametrize(
+    ("expression", "names"),
+    [
+        ('device.driver == "a" && device.allowMultipleAllocations', set()),
+        ('$A.a == $A["b"] && has($A.c) && "d" in $A', {"a", "b", "c", "d"}),
+        ('$A.?a.hasValue() && $C[?"b"].hasValue()', {"a", "b"}),
+        ("device.attributes[$A.a].b", {"a", "b"}),
+        ('device.attributes.domain.a && device.attributes[?"domain"].b.hasValue()', {"a", "b"}),
+        ("cel.bind(x, $A, cel.bind(y, x, y.a))", {"a"}),
+        ("cel.bind(x, 1, $A).a", {"a"}),
+        ('cel.bind(x, $A, cel.bind(x, {"b": true}, x.b))', set()),
+        ("[1].all(x, $A.a == x)", {"a"}),
+    ],
+)
+def test_constant_names_are_found(expression, names):
+    assert compile_selector(expand(expression)).reads == names
+
+
+@pytest.mark.parametrize(
+    "expression",
+    [
+        "$A[device.driver]",
+        "device.driver in $A",
+        "size($A) > 1",
+        "size(device.capacity) > 1",
+        '"domain" in device.attributes',
+        '$A.exists(name, name == "a")',
+        "$A == {}",
+        "[$A][0].a",
+        "(true ? $A : {}).a",
+        "dyn($A)",
+        "cel.bind(x, $A, x.size() > 0)",
+        "cel.bind(x, device.attributes, has(x.domain))",
+    ],
+)
+def test_any_other_use_may_read_anything(expression):
+    assert compile_selector(expand(expression)).reads is None
