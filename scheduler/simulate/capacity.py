@@ -12,20 +12,23 @@ import numpy as np
 from msgspec.structs import replace
 
 from scheduler.api.admission import ResourceQuota
-from scheduler.client.kinds import PODS
+from scheduler.client.kinds import DEVICE_CLASSES, PODS
 from scheduler.cycle.algorithm import Algorithm, FitError, NoNodesError
 from scheduler.framework import names
 from scheduler.framework.status import PluginError
 from scheduler.simulate.admission.errors import Rejection
 from scheduler.simulate.cluster_world import ClusterWorld
 from scheduler.simulate.copies import create_copies
+from scheduler.simulate.devices.problems import backed_resources, missing_claim
+from scheduler.simulate.devices.stock import DeviceStock, held_devices, own_claims
 from scheduler.simulate.world import key_of
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Mapping, Sequence
 
     import numpy.typing as npt
 
+    from scheduler.api.devices import ResourceClaim
     from scheduler.api.objects import Pod
     from scheduler.cycle.algorithm import Decision
     from scheduler.framework.diagnosis import Rejections
@@ -48,6 +51,8 @@ _BY_NODE: Final = frozenset(
 )
 """Filters that look at nothing but the node, and of what changes with a copy at nothing but what it requests."""
 _PODS: Final = "pods"
+DEVICES: Final = "devices"
+"""The resource that stands for the devices of a copy's own claims."""
 _EVERY: Final = 50
 _WHICH: Final = 5
 
@@ -102,7 +107,12 @@ class _Columns:
     def __init__(self, simulation: Simulation, requests: Mapping[str, int], rows: npt.NDArray[np.intp]) -> None:
         self._table = simulation.scheduler.state.nodes
         self.rows = rows
-        self.amounts = {name: amount for name, amount in requests.items() if amount} | {_PODS: 1}
+        backed = backed_resources(simulation.cluster.list(DEVICE_CLASSES)) & requests.keys()
+        self.listed = {name: self._table.allocatable[self._table.resource(name), rows] > 0 for name in backed}
+        """For each resource that a DeviceClass backs, the rows that list it. The others allocate devices instead."""
+        unlisted = {name for name, mask in self.listed.items() if not mask.any()}
+        self.amounts = {name: amount for name, amount in requests.items() if amount and name not in unlisted}
+        self.amounts[_PODS] = 1
 
     def free(self) -> dict[str, Int64s]:
         """By resource, what each of the rows has left."""
@@ -141,9 +151,11 @@ async def fill(
         world.findings = findings
     created = create_copies(world, pod, workload)
     first = next(created)
+    if not isinstance(first, Rejection) and (problem := missing_claim(simulation.cluster, first)):
+        raise ValueError(": ".join(problem))
     like, probe = (pod, None) if isinstance(first, Rejection) else (first, _probe(simulation, first))
     columns = _columns(simulation, like, probe)
-    before = columns.free()
+    before, stock = columns.free(), DeviceStock(simulation.cluster)
     where: Counter[str] = Counter()
     has_quota = any(namespace == like.metadata.namespace for namespace, _ in world.of(ResourceQuota))
     decided_by_room = probe is not None and not has_quota and _decided_by_room(simulation, like, probe)
@@ -164,7 +176,11 @@ async def fill(
         copies += 1
         if copies % _EVERY == 0:
             progress("filling", copies, limit)
+    world.findings += [each for each in simulation.devices.findings() if each not in simulation.findings]
     room = _room(columns, before)
+    placed = simulation.cluster.get(PODS, *key_of(like)) if copies else None
+    if placed is not None and (claims := own_claims(simulation.cluster, placed)):
+        room.append(_device_room(simulation, columns, stock, claims, where, last))
     shortest = max(room, key=lambda each: each.short_on)
     return Filling(
         pod="/".join(key_of(pod)),
@@ -239,10 +255,33 @@ def _room(columns: _Columns, before: Mapping[str, Int64s]) -> list[Room]:
             free_before=int(np.maximum(before[name], 0).sum()),
             free_after=int(np.maximum(after[name], 0).sum()),
             enough_for=int((np.maximum(before[name], 0) // amount).sum()),
-            short_on=int(np.count_nonzero(after[name] < amount)),
+            short_on=int(np.count_nonzero((after[name] < amount) & columns.listed.get(name, True))),
         )
         for name, amount in columns.amounts.items()
     ]
+
+
+def _device_room(
+    simulation: Simulation,
+    columns: _Columns,
+    stock: DeviceStock,
+    claims: Sequence[ResourceClaim],
+    where: Counter[str],
+    last: Decision | None,
+) -> Room:
+    """Return the room in devices that the first copy's `claims` select. `stock` is from before the copies."""
+    devices = [device for claim in claims for device in held_devices(claim)]
+    name, each = simulation.scheduler.state.nodes.name, len(devices)
+    nodes = set(map(name, columns.rows.tolist()))
+    before, after = stock.by_node(claims, nodes), DeviceStock(simulation.cluster).by_node(claims, nodes)
+    short = {node for node in nodes if before[node] + before[""] >= each > after[node] + after[""]}
+    for status, rows in last.rejections.groups() if last is not None else ():
+        if status.plugin == names.DYNAMIC_RESOURCES:
+            short |= nodes.intersection(map(name, rows.tolist()))
+    enough_for = before.total() // each if before[""] else sum(count // each for count in before.values())
+    if any(device.share_id is not None for device in devices):  # a shared device serves an unknown number of copies
+        enough_for = max(enough_for, where.total())
+    return Room(DEVICES, each, before.total(), after.total(), enough_for, len(short))
 
 
 def _reasons(rejections: Rejections) -> list[Reason]:

@@ -14,12 +14,14 @@ from scheduler.api.objects import (
     ReplicaSet,
     ReplicationController,
     ReplicationControllerSpec,
+    ResourceClaimTemplate,
     SelectingSpec,
     StatefulSet,
 )
 from scheduler.simulate.admission.create import try_create
 from scheduler.simulate.admission.errors import Rejection
 from scheduler.simulate.controllers.reconcile import controller_for
+from scheduler.simulate.devices.claims import creation_failure
 from scheduler.simulate.workloads import DAEMON_SET, REPLICA_SET, STATEFUL_SET, Workload
 from scheduler.simulate.world import World, key_of
 
@@ -30,7 +32,7 @@ if TYPE_CHECKING:
 def create_copies(world: World, pod: Pod, workload: Workload | None) -> Iterator[Pod | Rejection]:
     """Create and yield, without end, further replicas of `workload`, or else copies of `pod`. They do not preempt.
 
-    A copy counts as rejected if one of its claims is. Raises AdmissionError.
+    A copy counts as rejected if one of its claims is. Raises AdmissionError, and ValueError for a missing template.
     """
     known = len(world.findings)
     for result in _replicas(world, workload) if workload and workload.kind != DAEMON_SET else _pod_copies(world, pod):
@@ -39,6 +41,10 @@ def create_copies(world: World, pod: Pod, workload: Workload | None) -> Iterator
         known = len(world.findings)
         if isinstance(result, Rejection):
             yield result
+        elif (failure := creation_failure(result)) is not None:
+            if (result.metadata.namespace, failure.reason) not in world.of(ResourceClaimTemplate):
+                raise ValueError(f"ResourceClaimTemplate {failure.reason}: {failure.message}; pass it with -f")
+            yield Rejection(failure.message, "ResourceQuota")
         elif failures:
             yield Rejection(str(failures[0]), "EphemeralVolume")
         else:

@@ -5,10 +5,12 @@ from __future__ import annotations
 import asyncio
 import random
 import time
+from collections import Counter
 from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
+from scheduler.api.conditions import is_terminal
 from scheduler.api.objects import Pod
 from scheduler.api.topology_labels import ZONE_LABEL
 from scheduler.assembly.build import assemble, connect
@@ -17,6 +19,8 @@ from scheduler.client.memory import MemoryCluster, MemoryWriter
 from scheduler.explain.comparison import compare
 from scheduler.simulate.admission import admitted
 from scheduler.simulate.decisions import SCHEDULED, UNSCHEDULABLE, Decisions, PodDecision, gated_pods, unlogged
+from scheduler.simulate.devices.problems import claim_findings
+from scheduler.simulate.devices.stand_in import DeviceStandIn
 from scheduler.simulate.findings import Finding, FindingKind
 from scheduler.simulate.pending import with_reasons
 from scheduler.simulate.rollout.ordered import HeldPods
@@ -98,6 +102,7 @@ class Demo:
                 self.cluster.put(item)
         VolumeControllerStandIn(self.cluster)
         connect(self._scheduler, self.cluster)
+        self._devices = DeviceStandIn(self.cluster)
 
     @property
     def summary(self) -> str:
@@ -115,7 +120,15 @@ class Demo:
         message = "the demo does not roll out changes; use berth simulate"
         subjects = (f"{one.kind} {one.namespace}/{one.name}" for one in self._world.rollouts.values())
         rollouts = (Finding(FindingKind.NOT_SIMULATED, subject, message) for subject in subjects)
-        return [*self._world.findings, *self._held.findings(), *rollouts]
+        profiles = self._scheduler.profiles
+        unbound = (pod for pod in self.cluster.list(PODS) if not (pod.spec.node_name or is_terminal(pod)))
+        foreign = Counter(pod.spec.scheduler_name for pod in unbound if pod.spec.scheduler_name not in profiles)
+        advice = f"the demo schedules only pods with schedulerName {', '.join(profiles)}; use berth simulate"
+        skipped = (
+            Finding(FindingKind.NOT_SIMULATED, f"schedulerName {name}", advice, n) for name, n in foreign.items()
+        )
+        devices = [*claim_findings(self.cluster, foreign), *self._devices.findings()]
+        return [*self._world.findings, *self._held.findings(), *rollouts, *skipped, *devices]
 
     async def run(self) -> DemoReport:
         """Schedule until nothing moves any more."""

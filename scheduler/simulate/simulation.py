@@ -17,6 +17,8 @@ from scheduler.client.kinds import PODS, UNFINISHED_PODS
 from scheduler.client.memory import MemoryWriter
 from scheduler.simulate.admission import admitted
 from scheduler.simulate.decisions import ERROR, UNSCHEDULABLE, Decisions, PodDecision, gated_pods, unlogged
+from scheduler.simulate.devices.problems import claim_findings
+from scheduler.simulate.devices.stand_in import DeviceStandIn
 from scheduler.simulate.pending import with_reasons
 from scheduler.simulate.rollout.budgets import blocked_drains
 from scheduler.simulate.rollout.mirror import JournaledCluster
@@ -128,6 +130,7 @@ class Simulation:
                 self.cluster.put(item)
         VolumeControllerStandIn(self.cluster)
         connect(self.scheduler, self.cluster).errors.raise_as = ManifestError
+        self.devices = DeviceStandIn(self.cluster)
         if self._held:
             self.cluster.informer(PODS).add_handler(self._held.pod_changed)
 
@@ -157,11 +160,15 @@ class Simulation:
                 for extender in self.scheduler.extenders:
                     extender.close()
         self.findings = [*self._held.findings(), *(rollouts.findings() if rollouts else ())]
+        self.findings += self._device_findings()
         if self._world.evicted:
             self.findings += blocked_drains(self._world, self.cluster.list(PODS))
         last = self._decisions.last
         decisions = [*map(self._settled, last.items()), *gated_pods(self.scheduler.queue, leaving_out=last)]
         return with_reasons(self.scheduler, decisions) if self._details else decisions
+
+    def _device_findings(self) -> list[Finding]:
+        return [*claim_findings(self.cluster, self.foreign), *self.devices.findings()]
 
     def _assemble(self, config: KubeSchedulerConfiguration, **options: Any) -> Scheduler:
         return assemble(config, **options)

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final
 from scheduler.api.quantity_display import exact_quantity
 from scheduler.cli.simulate.findings import print_structured
 from scheduler.explain.text.grid import Grid, Part, Styled, show
+from scheduler.simulate.capacity import DEVICES
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -59,6 +60,8 @@ def _headline(filling: Filling) -> str:
         return f"{text}. Resources are not the limit."
     short = next(each.short_on for each in filling.room if each.resource == filling.binds)
     share = f"{short:,} of the {filling.fitted_at_first:,} nodes"
+    if filling.binds == DEVICES:
+        return f"{text}. Devices run out first: {share} have too few left."
     return f"{text}. {filling.binds} runs out first: {share} have too little left."
 
 

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from scheduler.api.claims import is_fully_bound
 from scheduler.api.conditions import is_terminal
+from scheduler.api.devices import ResourceClaim
 from scheduler.api.names import generated_name
 from scheduler.api.objects import Namespace, PersistentVolumeClaim, Pod
 from scheduler.simulate.admission.apply import is_stored
@@ -16,8 +17,15 @@ from scheduler.simulate.admission.completion import new_namespace
 from scheduler.simulate.admission.errors import AdmissionError, ForbiddenError, Rejection
 from scheduler.simulate.admission.plugins import AdmissionPlugins
 from scheduler.simulate.admission.quota import QuotaLedger
+from scheduler.simulate.admission.resource_claims import (
+    create_input_claim,
+    validate_claim_entries,
+    with_generated_claims,
+)
 from scheduler.simulate.admission.steps import is_enabled
 from scheduler.simulate.admission.unsimulated import report_assumptions, report_unsimulated
+from scheduler.simulate.devices.nodes import report_unknown_nodes
+from scheduler.simulate.devices.reservations import sync_reservations
 from scheduler.simulate.finding_log import never_created
 from scheduler.simulate.storage.binder import ClaimBinder
 from scheduler.simulate.storage.ephemeral import missing_claims
@@ -35,18 +43,25 @@ def admit_input(world: World) -> None:
     Raises AdmissionError.
     """
     report_unsimulated(world)
+    report_unknown_nodes(world)
+    sync_reservations(world)
     pods, claims = list(world.pods.values()), list(world.of(PersistentVolumeClaim).values())
-    items: list[Pod | PersistentVolumeClaim] = [*claims, *pods]
+    device_claims = [claim for claim in world.of(ResourceClaim).values() if not is_stored(claim)]
+    items: list[Pod | PersistentVolumeClaim | ResourceClaim] = [*claims, *device_claims, *pods]
     for item in items:
         if not is_stored(item):
             world.drop(item)
     world.index(QuotaLedger)
     for claim in claims:
         _admit_input_claim(world, claim)
+    for device_claim in device_claims:
+        create_input_claim(world, device_claim)
     for pod in pods:
         if not is_stored(pod):
             create(world, pod)
             continue
+        if not pod.spec.node_name:
+            pod = with_generated_claims(world, pod)
         world.put_last(pod)  # keeps the order of the input
         if not (pod.spec.node_name or is_terminal(pod)):
             _create_claims(world, pod, strict=False)
@@ -62,7 +77,7 @@ def create(world: World, item: T, *, owner: str = "", strict: bool = True) -> T 
 
 
 def try_create(world: World, item: T, *, strict: bool = True) -> T | Rejection:
-    """Admit and store an object, with a pod's ephemeral claims or a claim's volume. Return it, or the rejection.
+    """Admit and store an object, with a pod's generated claims or a claim's volume. Return it, or the rejection.
 
     An invalid object raises AdmissionError if `strict` is set, and is rejected otherwise.
     """
@@ -74,6 +89,8 @@ def try_create(world: World, item: T, *, strict: bool = True) -> T | Rejection:
         if strict:
             raise
         return Rejection(exc.reason, "Validation")
+    if isinstance(item, Pod):
+        item = with_generated_claims(world, item)
     world.put_last(item)
     if isinstance(item, Pod):
         report_assumptions(world, item)
@@ -100,6 +117,8 @@ def _admit(world: World, item: T) -> T:
     elif namespace.metadata.deletion_timestamp and is_enabled("NamespaceLifecycle"):
         message = f"unable to create new content in namespace {name} because it is being terminated"
         raise ForbiddenError("NamespaceLifecycle", message)
+    if isinstance(item, Pod) and is_enabled("Validation"):
+        validate_claim_entries(item)
     plugins = world.index(AdmissionPlugins)
     item = plugins.admit_pod(item) if isinstance(item, Pod) else plugins.admit_claim(item)
     if is_enabled("ResourceQuota"):

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from scheduler.api.admission import ResourceQuota, ResourceQuotaStatus
+from scheduler.api.devices import ResourceClaim
 from scheduler.api.objects import PersistentVolumeClaim, Pod
 from scheduler.api.quantity import Quantity, parse
 from scheduler.simulate.admission.errors import ForbiddenError
@@ -39,7 +40,8 @@ class QuotaLedger:
             self._keys.setdefault(key[0], []).append(key)
             hard = quota.spec.hard or quota.status.hard
             world.put(replace(quota, status=ResourceQuotaStatus(hard=hard, used=dict.fromkeys(hard, "0"))))
-        for item in chain(world.pods.values(), world.of(PersistentVolumeClaim).values()) if recorded else ():
+        charged = chain(world.pods.values(), world.of(PersistentVolumeClaim).values(), world.of(ResourceClaim).values())
+        for item in charged if recorded else ():
             self.changed(None, item)
         for key, before in recorded.items():
             quota = world.of(ResourceQuota)[key]
@@ -51,11 +53,11 @@ class QuotaLedger:
         if not self._keys or old is new:
             return
         for item, operation in ((old, Quantity.__sub__), (new, Quantity.__add__)):
-            if isinstance(item, Pod | PersistentVolumeClaim):
+            if isinstance(item, Pod | PersistentVolumeClaim | ResourceClaim):
                 for quota, usage in self._charges(item):
                     self._store(quota, {name: operation(parse(quota.status.used[name]), usage[name]) for name in usage})
 
-    def check(self, item: Pod | PersistentVolumeClaim) -> None:
+    def check(self, item: Pod | PersistentVolumeClaim | ResourceClaim) -> None:
         """Raise ForbiddenError if a quota does not allow the new object."""
         charges = self._charges(item)
         for quota, _ in charges:
@@ -70,7 +72,7 @@ class QuotaLedger:
                 figures = f"requested: {asked}, used: {taken}, limited: {limit}"
                 raise ForbiddenError(_STEP, f"exceeded quota: {quota.metadata.name}, {figures}")
 
-    def _charges(self, item: Pod | PersistentVolumeClaim) -> list[tuple[ResourceQuota, Amounts]]:
+    def _charges(self, item: Pod | PersistentVolumeClaim | ResourceClaim) -> list[tuple[ResourceQuota, Amounts]]:
         """Return the quotas that cover the object, each with the object's nonzero usage of what it limits."""
         keys = self._keys.get(item.metadata.namespace or "default")
         if keys is None:

@@ -2,18 +2,21 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from itertools import chain
 from typing import TYPE_CHECKING, Final
 
 from scheduler.api.admission import ResourceQuota, ScopeRequirement
 from scheduler.api.claims import STORAGE, class_of_claim
 from scheduler.api.conditions import is_terminal
+from scheduler.api.devices import ResourceClaim
 from scheduler.api.objects import PersistentVolumeClaim, Pod
 from scheduler.api.quantity import parse
 from scheduler.api.requests import Amounts, exact_requests
 from scheduler.api.resource_names import CPU, EPHEMERAL_STORAGE, MEMORY, is_huge_pages
 from scheduler.simulate.admission.label_keys import affinity_terms
 from scheduler.simulate.admission.pod_resources import pod_totals
+from scheduler.simulate.devices.claims import alternatives
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -21,13 +24,19 @@ if TYPE_CHECKING:
     from scheduler.api.meta import ResourceRequirements
     from scheduler.api.pod import PodSpec
 
+CLAIM_COUNT: Final = "count/resourceclaims.resource.k8s.io"
+DEVICES_OF_CLASS: Final = ".deviceclass.resource.k8s.io/devices"
+_MAX_DEVICES: Final = 32
+"""The most devices that a claim can get, which is what a request for all of them is charged."""
 _ONE: Final = parse("1")
 _COMPUTE: Final = (CPU, MEMORY, EPHEMERAL_STORAGE)
 _MANDATORY: Final = ("cpu", "limits.cpu", "limits.memory", "memory", "requests.cpu", "requests.memory")
 
 
-def usage_of(item: Pod | PersistentVolumeClaim) -> Amounts:
+def usage_of(item: Pod | PersistentVolumeClaim | ResourceClaim) -> Amounts:
     """Return the object's usage, under the names of a quota's `hard` limits."""
+    if isinstance(item, ResourceClaim):
+        return _device_usage(item)
     if isinstance(item, PersistentVolumeClaim):
         size = parse(item.spec.resources.requests.get(STORAGE, "0")).round_up(0)
         usage = {"persistentvolumeclaims": _ONE, "requests.storage": size}
@@ -48,6 +57,18 @@ def usage_of(item: Pod | PersistentVolumeClaim) -> Amounts:
     return usage
 
 
+def _device_usage(claim: ResourceClaim) -> Amounts:
+    """Charge each class for the largest of a request's alternatives."""
+    total: Counter[str] = Counter()
+    for requests in alternatives(claim.spec):
+        worst: Counter[str] = Counter()
+        for each in requests:
+            count = _MAX_DEVICES if each.allocation_mode == "All" else each.count or 1
+            worst[each.device_class_name] = max(worst[each.device_class_name], count)
+        total += worst
+    return {CLAIM_COUNT: _ONE} | {name + DEVICES_OF_CLASS: parse(str(count)) for name, count in total.items()}
+
+
 def unspecified_resources(spec: PodSpec, hard: Mapping[str, str]) -> Iterator[str]:
     """Yield "resource for: containers" for each CPU or memory quota that some containers have no value for."""
     if _pod_level(spec):
@@ -61,14 +82,16 @@ def unspecified_resources(spec: PodSpec, hard: Mapping[str, str]) -> Iterator[st
             yield f"{name} for: {','.join(sorted(lacking))}"
 
 
-def in_scope(quota: ResourceQuota, item: Pod | PersistentVolumeClaim) -> bool:
+def in_scope(quota: ResourceQuota, item: Pod | PersistentVolumeClaim | ResourceClaim) -> bool:
     """Return whether the object matches all scopes of the quota."""
     plain = (ScopeRequirement(scope_name=name, operator="Exists") for name in quota.spec.scopes)
     return all(_matches(scope, item) for scope in chain(plain, quota.spec.scope_selector.match_expressions))
 
 
-def _matches(scope: ScopeRequirement, item: Pod | PersistentVolumeClaim) -> bool:
+def _matches(scope: ScopeRequirement, item: Pod | PersistentVolumeClaim | ResourceClaim) -> bool:
     name = scope.scope_name
+    if isinstance(item, ResourceClaim):
+        return False
     if isinstance(item, PersistentVolumeClaim):
         return name == "VolumeAttributesClass" and _matches_class(scope, item.spec.volume_attributes_class_name)
     if name in ("Terminating", "NotTerminating"):

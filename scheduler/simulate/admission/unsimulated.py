@@ -16,10 +16,13 @@ from scheduler.api.admission import (
     RuntimeClass,
 )
 from scheduler.api.conditions import is_terminal
+from scheduler.api.devices import DeviceClass, ResourceClaim, ResourceClaimTemplate
 from scheduler.api.objects import Namespace, Pod
 from scheduler.api.requests import existing_requests
 from scheduler.cache.nodes import allocatable_amounts
+from scheduler.simulate.admission.quota_usage import CLAIM_COUNT, DEVICES_OF_CLASS
 from scheduler.simulate.admission.validation import missing_limits
+from scheduler.simulate.devices.problems import backed_resources, requested_among
 from scheduler.simulate.finding_log import not_simulated
 
 if TYPE_CHECKING:
@@ -48,6 +51,7 @@ def report_unsimulated(world: World) -> None:
     for key, quota in world.of(ResourceQuota).items():
         if names := sorted(name for name in quota.spec.hard if name.endswith(_WORKLOAD_COUNTS)):
             not_simulated(world, f"ResourceQuota {'/'.join(key)}", f"its limit on {', '.join(names)} is not enforced")
+    _report_device_quotas(world)
     _report_conflicting_defaults(world)
     _report_overfull_nodes(world)
 
@@ -71,6 +75,23 @@ def _report_rules(world: World, subject: str, rules: Iterable[AdmissionRule]) ->
     relevant = [not WORKLOAD_RESOURCES.isdisjoint(rule.resources) for rule in rules]
     if any(relevant) or not relevant:  # controllers often add the rules after installation
         not_simulated(world, subject, "it may change or reject new pods and claims")
+
+
+def _report_device_quotas(world: World) -> None:
+    """Record the quotas that an API server charges for both claims and the extended resources of the same class."""
+    backed = backed_resources(world.of(DeviceClass).values())
+    if not (backed and world.of(ResourceQuota)):
+        return
+    pods = [*world.pods.values(), *(each.template for each in world.workloads)]
+    has_extended = any(requested_among(pod, backed) for pod in pods)
+    has_claims = bool(world.of(ResourceClaim) or world.of(ResourceClaimTemplate))
+    for key, quota in world.of(ResourceQuota).items():
+        subject = f"ResourceQuota {'/'.join(key)}"
+        for name in quota.spec.hard:
+            if has_extended and (name == CLAIM_COUNT or name.endswith(DEVICES_OF_CLASS)):
+                not_simulated(world, subject, f"its limit on {name} is not enforced for extended resources")
+            elif has_claims and name.removeprefix("requests.") in backed:
+                not_simulated(world, subject, f"its limit on {name} is not enforced for ResourceClaims")
 
 
 def _report_overfull_nodes(world: World) -> None:

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 from scheduler.api.conditions import is_terminating
 from scheduler.api.selectors import compile_label_selector
+from scheduler.simulate.admission.resource_claims import retry_claims
 from scheduler.simulate.controllers.base import Controller
 from scheduler.simulate.controllers.cron_job import next_job, start_run
 from scheduler.simulate.controllers.daemon_set import DaemonSetController
@@ -67,6 +68,7 @@ def reconcile(world: World) -> list[str]:
         findings += controller.findings
         if (after := len(controller.pods())) != before:
             notes.append(_describe(controller.workload, before, after))
+    retry_claims(world)
     world.findings[:] = [*(each for each in world.findings if each not in ownership.findings), *findings]
     ownership.findings = set(findings)
     return notes
@@ -80,9 +82,10 @@ def check_limits(world: World, controllers: Iterable[Controller]) -> None:
         if not (problem := over_limit(workload.replicas, MAX_REPLICAS, "replicas")):
             count = len(controller.missing())
             pods += count
-            claims += count * (
-                len(workload.claims) + sum(each.ephemeral is not None for each in workload.template.spec.volumes)
-            )
+            spec = workload.template.spec
+            ephemeral = sum(each.ephemeral is not None for each in spec.volumes)
+            generated = sum(bool(each.resource_claim_template_name) for each in spec.resource_claims)
+            claims += count * (len(workload.claims) + ephemeral + generated)
             problem = over_limit(pods, MAX_CREATED_PODS, "new pods in total") or over_limit(
                 claims, MAX_CREATED_PODS, "new claims in total"
             )

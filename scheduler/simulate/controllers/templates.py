@@ -73,6 +73,7 @@ def matches_template(pod: Pod, template: Pod) -> bool:
         and wanted.node_selector.items() <= spec.node_selector.items()
         and {each.key for each in wanted.tolerations} <= {each.key for each in spec.tolerations}
         and {each.name for each in wanted.volumes} <= {each.name for each in spec.volumes}
+        and set(wanted.resource_claims) <= set(spec.resource_claims)
         and wanted.priority_class_name in ("", spec.priority_class_name)
         and wanted.scheduler_name in ("default-scheduler", spec.scheduler_name)
         and wanted.runtime_class_name in (None, spec.runtime_class_name)

@@ -12,6 +12,7 @@ from scheduler.assembly.errors import ManifestError
 from scheduler.escaping import escape_line
 from scheduler.simulate.admission.apply import applied_over, is_stored
 from scheduler.simulate.controllers.apply import apply_workload
+from scheduler.simulate.devices.claims import changes_requests
 from scheduler.simulate.findings import Finding, FindingKind
 from scheduler.simulate.inputs.decoding import decode_declared
 from scheduler.simulate.inputs.directories import KUSTOMIZATION
@@ -117,6 +118,10 @@ class Manifests:
         self._register(place, (resource_of(type(item)).kind, *key[1:]), item)
         if key in self._objects:
             self.replaced[self._input] += 1
+            if changes_requests(self._objects[key], item):
+                message = "its spec is immutable: an API server rejects the update, so delete and recreate it"
+                subject = f"{type(item).__name__} {'/'.join(key[1:])}"
+                self.findings.append(Finding(FindingKind.NOT_CREATED, subject, message))
             item = applied_over(self._objects[key], item)
         self._places[key] = place
         self._objects[key] = item

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
+from scheduler.api.kinds import built_in
 from scheduler.assembly.configuration import check_plugins
 from scheduler.assembly.declarations import STANDARD, watched_kinds
 
@@ -15,12 +16,15 @@ if TYPE_CHECKING:
     from scheduler.config.types import KubeSchedulerConfiguration
     from scheduler.framework.handle import Factory
 
+DEVICE_KINDS: Final = built_in("ResourceSlice", "DeviceTaintRule", "ResourceClaimTemplate", "ResourceClaim")
+"""Like the standard kinds, these are part of every input, whichever plugins are enabled."""
+
 
 def extra_kinds(
     configs: Iterable[tuple[KubeSchedulerConfiguration, str]], registry: Mapping[str, Factory], gates: FeatureGates
 ) -> list[Kind[Any]]:
     """Return the non-standard kinds that the (configuration, source) pairs watch, each once. Raises ConfigError."""
-    standard = {kind.key for kind in STANDARD}
+    standard = {kind.key for kind in (*STANDARD, *DEVICE_KINDS)}
     found: dict[str, Kind[Any]] = {}
     for config, source in configs:
         for kind in watched_kinds(check_plugins(config, gates=gates, registry=registry, source=source)):

@@ -27,6 +27,7 @@ _OFTEN_MISPLACED: Final = frozenset(
         *("resources", "requests", "limits", "cpu", "memory", "replicas", "parallelism", "containers", "strategy"),
         *("initContainers", "volumes", "volumeClaimTemplates", "matchLabels", "matchExpressions", "topologyKey"),
         *("taints", "labels", "hostPort", "maxSurge", "maxUnavailable", "storageClassName", "template"),
+        *("resourceClaims", "devices", "basic", "deviceClassName", "selectors", "count", "constraints"),
     )
 )
 _VALID: Final[dict[str, tuple[str, ...]]] = {
@@ -34,7 +35,6 @@ _VALID: Final[dict[str, tuple[str, ...]]] = {
     "LeaseSpec": ("strategy",),
     "MatchResources": ("excludeResourceRules",),
     "PersistentVolumeSpec": ("photonPersistentDisk",),
-    "ResourceSliceSpec": ("nodeSelector",),
     "Volume": ("photonPersistentDisk",),
     "_WorkloadSpec": ("podReplacementPolicy",),
 }

@@ -23,7 +23,7 @@ _EFFECTS: Final = {
 }
 _HARMLESS_KINDS: Final = frozenset(
     (
-        *("PodTemplate", "ControllerRevision", "ServiceAccount", "ServiceCIDR", "ResourceClaimTemplate"),
+        *("PodTemplate", "ControllerRevision", "ServiceAccount", "ServiceCIDR"),
         *("ValidatingAdmissionPolicyBinding", "MutatingAdmissionPolicyBinding", "CustomResourceDefinition"),
         *("ServiceMonitor", "PodMonitor", "PrometheusRule", "Certificate", "Issuer", "ClusterIssuer"),
         *("ExternalSecret", "SealedSecret", "VirtualService", "DestinationRule", "SchedulerProfile"),

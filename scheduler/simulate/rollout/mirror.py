@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final
 
-from scheduler.api.objects import PersistentVolume, PersistentVolumeClaim, Pod
+from scheduler.api.objects import PersistentVolume, PersistentVolumeClaim, Pod, ResourceClaim
 from scheduler.client.kinds import resource as resource_for
 from scheduler.client.memory import MemoryCluster
 from scheduler.simulate.world import key_of
@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
     from scheduler.simulate.world import Key, World
 
-_SCHEDULER_WRITES: Final = (Pod, PersistentVolumeClaim, PersistentVolume)
+_SCHEDULER_WRITES: Final = (Pod, PersistentVolumeClaim, PersistentVolume, ResourceClaim)
 
 
 class JournaledCluster(MemoryCluster):
@@ -47,7 +47,7 @@ class Mirror:
             self._cluster.put(self._adopted(new))
 
     def pull(self) -> None:
-        """Apply the binds, preemptions and volume changes since the last call to the world."""
+        """Apply the binds, preemptions, volume changes and allocations since the last call to the world."""
         journal, self._cluster.journal = self._cluster.journal, {}
         self._pulling = True
         for kind, key in journal or ():

@@ -5,6 +5,8 @@ from __future__ import annotations
 import copy
 from typing import TYPE_CHECKING, Any, Final
 
+from scheduler.simulate.admission.resource_claims import retry_claims
+from scheduler.simulate.devices.claims import creation_failure
 from scheduler.simulate.findings import Finding, FindingKind
 from scheduler.simulate.rollout.daemon_set import DaemonSetRollout
 from scheduler.simulate.rollout.deployment import DeploymentRollout
@@ -62,7 +64,7 @@ class RolloutRunner:
         """
         self._mirror.pull()
         self._active = [*filter(self._advance, self._active)] or [*filter(self._advance, self._rollouts)]
-        return bool(self._active)
+        return retry_claims(self.world) or bool(self._active)
 
     def findings(self) -> list[Finding]:
         """Return the outcome of each rollout, and what admission found on the way."""
@@ -92,6 +94,8 @@ class RolloutRunner:
         name, decision = pod.metadata.name, self._decisions.last.get(key_of(pod))
         if pod.spec.scheduling_gates:
             return FindingKind.NOT_SIMULATED, f"{name} has a scheduling gate"
+        if (failure := creation_failure(pod)) is not None:
+            return FindingKind.STUCK_ROLLOUT, f"{name} gets no claim from {failure.reason}: {failure.message}"
         if pod.spec.node_name or decision is None:
             return FindingKind.STUCK_ROLLOUT, f"{name} is not ready"
         return FindingKind.STUCK_ROLLOUT, f"{name} is pending: {decision.message}"

@@ -10,6 +10,7 @@ from scheduler.api.meta import OwnerReference
 from scheduler.api.objects import PersistentVolume, PersistentVolumeClaim, Pod
 from scheduler.api.owners import controller_of
 from scheduler.api.storage import PersistentVolumeClaimStatus
+from scheduler.simulate.devices.claims import release_claims
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -36,8 +37,9 @@ def missing_claims(world: World, pod: Pod) -> Iterator[PersistentVolumeClaim]:
 
 
 def delete_pod(world: World, pod: Pod) -> None:
-    """Delete a pod with the ephemeral claims that it owns and their volumes."""
+    """Delete a pod with the ephemeral claims that it owns and their volumes, and free its devices."""
     world.drop(pod)
+    release_claims(world, pod)
     for key, _ in _templates(pod):
         claim = world.of(PersistentVolumeClaim).get(key)
         if claim is not None and (owner := controller_of(claim.metadata)) and owner.uid == pod.metadata.uid:

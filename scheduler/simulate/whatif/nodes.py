@@ -15,12 +15,15 @@ from scheduler.simulate.admission.create import create, try_create
 from scheduler.simulate.controllers.daemon_set import DaemonSetController, target_node
 from scheduler.simulate.controllers.ownership import Ownership
 from scheduler.simulate.controllers.reconcile import reconcile
+from scheduler.simulate.controllers.templates import pending_again
+from scheduler.simulate.devices.claims import uses_claims
+from scheduler.simulate.devices.nodes import add_node_devices, remove_node_devices
 from scheduler.simulate.limits import MAX_ADDED_NODES, MAX_CREATED_PODS, over_limit
 from scheduler.simulate.storage.ephemeral import delete_pod
 from scheduler.simulate.storage.nodes import add_node_storage
 from scheduler.simulate.whatif.pods import belongs_to_node, pods_by_node, take_off
 from scheduler.simulate.whatif.selection import matches
-from scheduler.simulate.world import ChangeError, find_nodes
+from scheduler.simulate.world import ChangeError, find_nodes, key_of
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -57,6 +60,7 @@ class AddNodes(msgspec.Struct, frozen=True):
         for each in added:
             world.put(each)
         add_node_storage(world, node, added)
+        add_node_devices(world, node, added)
         own = [pod for pod in own if _copy_to_nodes(world, pod, added)]
         reconcile(world)
         # Daemon pods reach a new node before the pods that wait for it.
@@ -134,6 +138,7 @@ class WithoutNode(msgspec.Struct, frozen=True):
                 world.drop(csi)
         for attachment in [a for a in world.of(VolumeAttachment).values() if a.spec.node_name in gone]:
             world.drop(attachment)
+        remove_node_devices(world, gone)
         reconcile(world)
         return f"without {_named(found)}: {count} pod{_s(count)} to reschedule"
 
@@ -175,7 +180,7 @@ class Reschedule(msgspec.Struct, frozen=True):
         """Take the pods off their nodes, in the order of their coming."""
         pattern = self.pods if "/" in self.pods or self.pods == "*" else f"{self.pods}/*"
         running = [pod for pods in pods_by_node(world).values() for pod in pods if not belongs_to_node(pod)]
-        chosen = {id(p) for p in running if fnmatchcase(f"{p.metadata.namespace}/{p.metadata.name}", pattern)}
+        chosen = {id(p) for p in running if fnmatchcase("/".join(key_of(p)), pattern)}
         if not chosen:
             raise ChangeError(f"no running pod matches {pattern!r}, which stands for namespace/name")
         count = take_off(world, [pod for pod in world.pods.values() if id(pod) in chosen])
@@ -228,6 +233,10 @@ def _copy_to_nodes(world: World, pod: Pod, nodes: list[Node]) -> bool:
 def _moved(pod: Pod, node: str, world: World) -> Pod:
     if pin_of(pod.spec.affinity):
         pod = pinned_to(pod, node)
+        if uses_claims(pod):  # only the scheduler allocates devices
+            pod, node = pending_again(pod), ""
+    elif uses_claims(pod):
+        pod = replace(pod, status=replace(pod.status, resource_claim_statuses=(), extended_resource_claim_status=None))
     metadata = replace(pod.metadata, uid=world.uid(), deletion_timestamp=None)
     metadata = replace(metadata, name=world.free_name(Pod, metadata.namespace or "default", metadata.name))
     return replace(pod, metadata=metadata, spec=replace(pod.spec, node_name=node))

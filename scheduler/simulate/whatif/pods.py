@@ -16,6 +16,7 @@ from scheduler.api.objects import (
 from scheduler.api.owners import controller_of
 from scheduler.api.volumes import PersistentVolumeClaimTemplate, Volume
 from scheduler.simulate.admission.create import create, try_create
+from scheduler.simulate.admission.resource_claims import with_generated_claims
 from scheduler.simulate.controllers.ownership import Ownership
 from scheduler.simulate.controllers.ranking import DELETION_COST
 from scheduler.simulate.controllers.reconcile import controller_for
@@ -82,12 +83,12 @@ def take_off(world: World, pods: Iterable[Pod]) -> int:
 
 
 def copy_of(world: World, pod: Pod, name: str) -> Pod:
-    """Return a pending copy of a pod, and create the claims of its ephemeral volumes."""
+    """Return a pending copy of a pod, and create the claims of its ephemeral volumes and claim templates."""
     copy = renamed(pod, name, world.uid())
     volumes = tuple(_with_claim_template(world, pod, volume) for volume in pod.spec.volumes)
     for claim in missing_claims(world, replace(copy, spec=replace(copy.spec, volumes=volumes))):
         create(world, claim, strict=False)
-    return copy
+    return with_generated_claims(world, copy)
 
 
 def _with_claim_template(world: World, pod: Pod, volume: Volume) -> Volume:

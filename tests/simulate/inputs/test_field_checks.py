@@ -24,7 +24,7 @@ def complete(type_name: str) -> Any:
 
 @pytest.mark.parametrize("kind", TYPES)
 def test_no_valid_field_is_reported(kind: str) -> None:
-    value = complete(f"V1{kind}") or complete(f"ResourceV1{kind}")
+    value = complete(f"V1{kind}") or complete(f"ResourceV1{kind}") or complete(f"V1alpha3{kind}")
     assert field_problems(TYPES[kind], value | {"kind": kind}) == []
 
 

@@ -1,0 +1,1 @@
+"""Models the resource-claim controller and device drivers. Source: pkg/controller/resourceclaim."""
