@@ -11,6 +11,7 @@ from scheduler.api.defaults import apply_defaults, default_in_place
 from scheduler.api.stored import decode_stored
 from scheduler.assembly.errors import ManifestError
 from scheduler.simulate.inputs.decode_errors import explained
+from scheduler.simulate.inputs.device_checks import check_device_object
 from scheduler.simulate.workloads import workload_of
 
 if TYPE_CHECKING:
@@ -61,10 +62,12 @@ def decode_document(place: str, value: dict[str, Any], type_: type[Model], *, ow
     try:
         if name is None or name == "":
             raise DecodeError("missing; an object needs a name", "metadata.name")
-        return _decoded(type_, value, own=own)
+        item = _decoded(type_, value, own=own)
+        check_device_object(item)
     except DecodeError as exc:
         named = f"{value['kind']} {name}" if name else value["kind"]
         raise ManifestError(f"{place}: {named}: {explained(exc, value)}") from exc
+    return item
 
 
 def _decoded(type_: type[Model], value: dict[str, Any], *, own: bool) -> Model:

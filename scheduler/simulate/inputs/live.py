@@ -10,7 +10,7 @@ import msgspec
 from scheduler.api.admission import ADMISSION_KINDS, LimitRange, ResourceQuota, RuntimeClass
 from scheduler.api.conditions import is_terminal
 from scheduler.api.decode import DecodeError, decode_as
-from scheduler.api.objects import Pod
+from scheduler.api.objects import Pod, ResourceSlice
 from scheduler.api.resources import KINDS
 from scheduler.assembly.build import LOOKED_UP, OPTIONAL
 from scheduler.assembly.skew import ClusterVersion, read_version
@@ -19,6 +19,7 @@ from scheduler.client.auth import AuthError, connect
 from scheduler.client.errors import ApiError, TransportError
 from scheduler.client.transport.session import Session
 from scheduler.simulate.inputs.collection import CLUSTER
+from scheduler.simulate.inputs.declared import DEVICE_KINDS
 from scheduler.simulate.inputs.ignored_groups import GROUP_ANNOTATION
 from scheduler.simulate.inputs.manifests import ManifestError
 from scheduler.simulate.progress import unseen
@@ -33,11 +34,12 @@ if TYPE_CHECKING:
     from scheduler.simulate.progress import Progress
 
 _PAGE: Final = 500
+_DEVICES: Final[tuple[kinds.Resource[Any], ...]] = tuple(map(kinds.resource_for_kind, DEVICE_KINDS))
 READ: Final[tuple[kinds.Resource[Any], ...]] = (
     kinds.NODES,
     kinds.NAMESPACES,
     kinds.PRIORITY_CLASSES,
-    *LOOKED_UP,
+    *dict.fromkeys((*LOOKED_UP, *_DEVICES)),
     kinds.PODS,
 )
 """All that scheduling reads, in the order in which it is asked for."""
@@ -65,7 +67,11 @@ _WITHOUT: Final[dict[kinds.Resource[Any], str]] = {
     kinds.REPLICA_SETS: _SPREADING,
     kinds.STATEFUL_SETS: _SPREADING,
     kinds.POD_DISRUPTION_BUDGETS: "preemption ignores disruption budgets",
-    kinds.DEVICE_CLASSES: "resources that stand for devices aren't recognized",
+    kinds.DEVICE_CLASSES: "pods that need devices cannot be scheduled",
+    kinds.RESOURCE_SLICES: "nodes have no devices",
+    kinds.DEVICE_TAINT_RULES: "devices that they taint count as usable",
+    kinds.RESOURCE_CLAIM_TEMPLATES: "new pods get no claims from them",
+    kinds.RESOURCE_CLAIMS: "allocated devices count as free",
 }
 """What it means for the simulation that a kind can't be read; the kinds that aren't here are about volumes."""
 _READ_ERRORS: Final = (ApiError, TransportError, AuthError, DecodeError, msgspec.DecodeError)
@@ -83,14 +89,20 @@ class Live(msgspec.Struct, frozen=True):
     namespace: str = ""
     """The default namespace of the kubeconfig context."""
     workloads: list[Workload] = []
+    unserved: list[str] = []
+    """The plural names of device kinds that the cluster may have only in an older version."""
 
     @property
     def notes(self) -> list[str]:
-        """A sentence for each kind that the user has no right to list."""
-        return [
+        """A sentence for each kind that the user has no right to list, and one for those that are not served."""
+        notes = [
             f"Skipped because you have no permission to list {plural} in all namespaces: {meaning}."
             for plural, meaning in self.left_out.items()
         ]
+        if self.unserved:
+            names = ", ".join(self.unserved)
+            notes.append(f"The cluster does not serve {names} in resource.k8s.io/v1; older versions are not read.")
+        return notes
 
 
 class _ListMeta(msgspec.Struct, rename="camel"):
@@ -160,14 +172,19 @@ async def read_all(
     found: list[Model] = []
     workloads: list[Workload] | None = [] if creation else None
     refused: dict[kinds.Resource[Any], str] = {}
+    unserved: list[str] = []
     async with Session(connection, qps=0) as session:
         for resource in (*READ, *READ_FOR_CREATION) if creation else READ:
             try:
                 found += await _list(session, resource, progress, finished=finished_members, workloads=workloads)
             except _READ_ERRORS as exc:
-                if not isinstance(exc, ApiError) or exc.status != _FORBIDDEN:
+                status = exc.status if isinstance(exc, ApiError) else 0
+                if status == _NOT_THERE and resource in _DEVICES:
+                    unserved.append(resource.plural)
+                elif status == _FORBIDDEN:
+                    refused[resource] = str(exc)
+                else:
                     raise ManifestError(f"cluster {connection.base_url}: {resource.plural}: {exc}") from exc
-                refused[resource] = str(exc)
         version = await read_version(session)
     if problems := [_missing_right(resource, refused[resource]) for resource in _NEEDED if resource in refused]:
         raise ManifestError("\n".join(f"cluster {connection.base_url}: {problem}" for problem in problems))
@@ -179,7 +196,12 @@ async def read_all(
         version,
         connection.namespace,
         workloads or [],
+        unserved if unserved and any(map(_shows_devices, found)) else [],
     )
+
+
+def _shows_devices(item: Model) -> bool:
+    return isinstance(item, ResourceSlice) or (isinstance(item, Pod) and bool(item.spec.resource_claims))
 
 
 def _is_relevant(pod: Pod) -> bool:

@@ -33,6 +33,10 @@ READ = (
     kinds.PERSISTENT_VOLUMES,
     kinds.PERSISTENT_VOLUME_CLAIMS,
     kinds.DEVICE_CLASSES,
+    kinds.RESOURCE_SLICES,
+    kinds.DEVICE_TAINT_RULES,
+    kinds.RESOURCE_CLAIM_TEMPLATES,
+    kinds.RESOURCE_CLAIMS,
     kinds.PODS,
 )
 
@@ -90,6 +94,15 @@ async def test_finished_pods_are_not_asked_for(server: FakeApiServer) -> None:
 async def test_a_server_may_lack_optional_kinds(server: FakeApiServer) -> None:
     server.on("GET", kinds.DEVICE_CLASSES.path(), status(404, "NotFound", "the server could not find it"))
     assert await names(server) == []
+
+
+async def test_unserved_device_kinds_are_named_only_if_a_pod_has_claims(server: FakeApiServer) -> None:
+    server.on("GET", kinds.RESOURCE_CLAIMS.path(), status(404, "NotFound", "the server could not find it"))
+    assert (await read_all(server.connection)).notes == []
+    pod = {"metadata": {"name": "p"}, "spec": {"resourceClaims": [{"name": "gpu", "resourceClaimName": "c"}]}}
+    server.on("GET", kinds.PODS.path(), reply({"items": [pod]}))
+    (note,) = (await read_all(server.connection)).notes
+    assert note.startswith("The cluster does not serve resourceclaims in resource.k8s.io/v1")
 
 
 async def test_what_is_refused_is_an_error_that_names_the_cluster(server: FakeApiServer) -> None:
