@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from scheduler.cli.errors import OK, note
+from scheduler.cli.errors import OK, note, warn
 
 if TYPE_CHECKING:
     import argparse
@@ -33,6 +33,7 @@ def save_snapshot(
     """
     from scheduler.simulate.snapshot.annotation_filter import has_plugin_packages
     from scheduler.simulate.snapshot.archive import write_snapshot
+    from scheduler.simulate.snapshot.devices import DEVICES
 
     # Findings on unread kinds are restored from `left_out`.
     findings = [
@@ -67,6 +68,8 @@ def save_snapshot(
         _write_whole(Path(namespace.pseudonyms), lambda out: out.write(listed))
     for remark in manifests.notes:
         note(remark)
+    if DEVICES in about.left_out and DEVICES not in manifests.left_out:
+        warn(f"{target} has no devices: {about.left_out[DEVICES]}")
     if about.plugin_annotations:
         note(f"Saved annotations for plugins (select with --keep-annotation): {', '.join(about.plugin_annotations)}")
     counts = ", ".join(f"{count:,} {plural}" for plural, count in about.counts.items())

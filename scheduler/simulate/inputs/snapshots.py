@@ -8,6 +8,7 @@ from scheduler.api.meta import Model
 from scheduler.assembly.errors import ManifestError
 from scheduler.simulate.findings import Finding, FindingKind
 from scheduler.simulate.snapshot.annotation_filter import has_plugin_packages
+from scheduler.simulate.snapshot.devices import DEVICE_KINDS
 from scheduler.simulate.workloads import Workload
 
 if TYPE_CHECKING:
@@ -27,6 +28,8 @@ def take_snapshot(found: Manifests, source: str, stream: BufferedReader, progres
     found.snapshots[source] = about
     _report_omissions(found, source, about)
     for place, item in items:
+        if isinstance(item, DEVICE_KINDS) and not about.includes_devices:
+            continue  # only its name was saved, and a claim without requests would fit everywhere
         if isinstance(item, Model):
             found.add(place, item)
         elif isinstance(item, Workload):
@@ -50,3 +53,6 @@ def _report_omissions(found: Manifests, source: str, about: About) -> None:
         advice = "take it without --anonymize" if about.anonymized else "save them with --keep-annotation"
         message = f"omits annotations; if an installed plugin reads them, {advice}"
         found.findings.append(Finding(FindingKind.NOT_SIMULATED, source, message))
+    if not about.includes_devices:
+        sentence = f"{source} predates device support: it has no ResourceSlices, claims, templates or class selectors."
+        found.findings.append(found.noted(source, sentence))

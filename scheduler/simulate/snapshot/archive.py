@@ -16,6 +16,7 @@ from scheduler.simulate.progress import unseen
 from scheduler.simulate.snapshot.annotation_filter import AnnotationFilter
 from scheduler.simulate.snapshot.anonymize import anonymizer, anonymous_finding
 from scheduler.simulate.snapshot.custom import select_custom
+from scheduler.simulate.snapshot.devices import without_devices
 from scheduler.simulate.snapshot.packing import pack, unpack
 from scheduler.simulate.snapshot.trimming import Trimmer
 from scheduler.simulate.workloads import API_VERSIONS, Workload
@@ -51,6 +52,8 @@ class About(msgspec.Struct, frozen=True, rename="camel"):
     left_out: dict[str, str] = {}
     includes_workloads: bool = False
     """False for release 0.1, which saved neither workloads nor the kinds that configure admission."""
+    includes_devices: bool = False
+    """False for release 0.1, which saved only the names of slices and claims, and no class selectors."""
     findings: tuple[Finding, ...] = ()
     plugin_annotations: tuple[str, ...] = ()
     """The annotation keys that were saved although Berth does not read them."""
@@ -79,7 +82,10 @@ def write_snapshot(
     `taken` is an RFC 3339 time. `left_out` maps the plural names of unread kinds to the consequence. `findings` are
     those of reading the input. `keep_annotations` has globs of further keys to save; `anonymize` saves none of them.
     """
-    objects = list(objects)
+    objects, left_out = list(objects), left_out or {}
+    if anonymize:
+        objects, removed = without_devices(objects)
+        left_out = left_out | removed
     custom = select_custom((item for item in objects if isinstance(item, CustomObject)), anonymize=anonymize)
     items: list[Model | Workload] = [item for item in objects if not isinstance(item, CustomObject)]
     items += [replace(workload, place="") for workload in workloads]
@@ -95,8 +101,9 @@ def write_snapshot(
         taken=taken,
         anonymized=anonymize,
         counts={file.removesuffix(".json"): len(each) for file, each in lines.items()} | custom.counts,
-        left_out=(left_out or {}) | custom.left_out,
+        left_out=left_out | custom.left_out,
         includes_workloads=True,
+        includes_devices=True,
         findings=tuple(map(anonymous_finding, findings) if anonymize else findings),
         plugin_annotations=tuple(sorted(extra.kept)),
         omitted_annotations=len(extra.omitted),

@@ -11,6 +11,7 @@ from msgspec import inspect
 from scheduler.api.claims import BETA_CLASS, BIND_COMPLETED, BOUND_BY_CONTROLLER, SELECTED_NODE
 from scheduler.api.csi_migration import MIGRATED_PLUGINS
 from scheduler.api.volcano import POD_ANNOTATIONS, SCHEDULER_NAME, SLA_WAITING_TIME
+from scheduler.simulate.devices.claims import EXTENDED_CLAIM, POD_CLAIM_NAME
 from scheduler.simulate.whatif.pods import DELETION_COST, MIRROR
 
 if TYPE_CHECKING:
@@ -23,7 +24,7 @@ Rename: TypeAlias = Callable[[Any, Any], Any]
 ANNOTATIONS: Final = frozenset(
     {BETA_CLASS, BIND_COMPLETED, BOUND_BY_CONTROLLER, SELECTED_NODE, MIGRATED_PLUGINS, DELETION_COST, MIRROR}
     | {"storageclass.kubernetes.io/is-default-class", "storageclass.beta.kubernetes.io/is-default-class"}
-    | {"batch.kubernetes.io/job-completion-index"}
+    | {"batch.kubernetes.io/job-completion-index", POD_CLAIM_NAME, EXTENDED_CLAIM}
 )
 """The annotations that decisions, or what is tried beforehand, depend on. Others may hold anything."""
 _VOLCANO_ANNOTATIONS: Final = POD_ANNOTATIONS | {
@@ -41,11 +42,15 @@ LEFT_OUT: Final = frozenset(
         "AzureFileVolumeSource.share_name",
         "CSINodeDriver.node_id",
         "ContainerPort.name",
+        "DeviceCondition.message",
+        "DeviceCondition.reason",
         "NodeCondition.reason",
         "NodeSpec.provider_id",
+        "ObjectMeta.finalizers",
         "ObjectMeta.generate_name",
         "ObjectMeta.resource_version",
         "ObjectReference.resource_version",
+        "OpaqueDeviceConfiguration.parameters",
         "PodCondition.message",
         "StorageClass.parameters",
         "Taint.time_added",

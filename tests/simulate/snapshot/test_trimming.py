@@ -9,7 +9,9 @@ import pytest
 from msgspec import inspect
 
 from scheduler.api.decode import decode_as
+from scheduler.api.devices import DeviceClassSpec
 from scheduler.api.resources import RESOURCES
+from scheduler.simulate.snapshot.devices import DEVICE_KINDS
 from scheduler.simulate.snapshot.fields import KEPT
 from scheduler.simulate.snapshot.pseudonyms import Collected
 from scheduler.simulate.snapshot.renames import Renames
@@ -88,7 +90,7 @@ def test_a_pointer_to_nothing_is_not_the_same_as_no_pointer() -> None:
 
 
 def text_fields() -> list[str]:
-    """All fields of the kinds in a snapshot that may hold a text."""
+    """All fields of the kinds in an anonymized snapshot that may hold a text."""
     found: list[str] = []
     seen: set[type] = set()
 
@@ -101,6 +103,8 @@ def text_fields() -> list[str]:
             return
         seen.add(bare.cls)
         for field in struct_fields(bare.cls):
+            if bare.cls is DeviceClassSpec and field.name in ("selectors", "config"):
+                continue
             if is_nested(field.type):
                 visit(field.type)
             elif "StrType" in repr(field.type) or not isinstance(
@@ -109,7 +113,7 @@ def text_fields() -> list[str]:
                 found.append(f"{bare.cls.__name__}.{field.name}")
 
     for resource in RESOURCES:
-        if resource.plural not in ("leases", "resourceclaims", "resourceslices"):
+        if resource.plural != "leases" and resource.type not in DEVICE_KINDS:
             visit(inspect.type_info(resource.type))
     visit(inspect.type_info(Workload))
     return found
