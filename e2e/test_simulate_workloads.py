@@ -61,7 +61,8 @@ def real(with_kube_scheduler: ControlPlane) -> dict[str, Objects]:
 
 
 def test_pods_and_claims_equal_the_real_ones(real: dict[str, Objects]) -> None:
-    assert {"Pod", "PersistentVolumeClaim"} <= {item["kind"] for items in real.values() for item in items}
+    kinds = {item["kind"] for items in real.values() for item in items}
+    assert {"Pod", "PersistentVolumeClaim", "ResourceClaim"} <= kinds
     assert not "\n".join(difference(SHARED, case, real[case.namespace]) for case in SETS).strip()
 
 

@@ -35,7 +35,8 @@ def main() -> int:
             if diff := difference(shared, case, real[case.namespace]):
                 different += 1
                 print(diff, flush=True)
-    print(f"{len(seeds)} sets, {kinds['Pod']} pods, {kinds['PersistentVolumeClaim']} claims: {different} sets differ")
+    claims = kinds["PersistentVolumeClaim"] + kinds["ResourceClaim"]
+    print(f"{len(seeds)} sets, {kinds['Pod']} pods, {claims} claims: {different} sets differ")
     return int(different > 0)
 
 

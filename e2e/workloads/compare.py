@@ -11,7 +11,14 @@ import msgspec
 
 from e2e.workloads.generate import manifest
 from scheduler.api.decode import decode_object
-from scheduler.api.objects import PersistentVolumeClaim, Pod, ReplicaSet, ReplicationController, StatefulSet
+from scheduler.api.objects import (
+    PersistentVolumeClaim,
+    Pod,
+    ReplicaSet,
+    ReplicationController,
+    ResourceClaim,
+    StatefulSet,
+)
 from scheduler.api.quantity import milli_value
 from scheduler.cli.simulate.inputs import base_world
 from scheduler.simulate.inputs.manifests import Manifests, add_document
@@ -40,7 +47,7 @@ def difference(shared: Objects, case: WorkloadSet, real: Objects) -> str:
 
 
 def _lines(objects: Sequence[Any], given_names: set[str]) -> list[str]:
-    """Return one line per field. A pod's lines include its ephemeral claims and its owner's selector."""
+    """Return one line per field. A pod's lines include its generated claims and its owner's selector."""
     selectors = {
         (type(item).__name__, item.metadata.name): item.spec.selector
         for item in objects
@@ -54,6 +61,7 @@ def _lines(objects: Sequence[Any], given_names: set[str]) -> list[str]:
         fields = _pod_fields(pod) | {
             "selectors": [selectors.get((owner.kind, owner.name)) for owner in meta.owner_references],
             "claims": [_claim_fields(claim) for claim in own if claim],
+            "deviceClaims": _device_claims(pod, objects),
         }
         aliases = _aliases(pod, given_names)
         records.append([*_flatten(f"Pod {meta.labels['app']}", msgspec.to_builtins(fields), aliases)])
@@ -91,6 +99,20 @@ def _claim_fields(claim: PersistentVolumeClaim) -> Object:
     if spec.storage_class_name == "immediate":  # The control plane has no provisioner to bind it.
         spec = msgspec.structs.replace(spec, volume_name="")
     return {"namespace": meta.namespace, "labels": meta.labels, "owners": meta.owner_references, "spec": spec}
+
+
+def _device_claims(pod: Pod, objects: Sequence[Any]) -> Object:
+    """Return the pod's generated ResourceClaims by the name of their entry."""
+    return {
+        item.metadata.annotations["resource.kubernetes.io/pod-claim-name"]: {
+            "labels": item.metadata.labels,
+            "annotations": item.metadata.annotations,
+            "owners": item.metadata.owner_references,
+            "spec": item.spec,
+        }
+        for item in objects
+        if isinstance(item, ResourceClaim) and item.metadata.owner_references[0].uid == pod.metadata.uid
+    }
 
 
 def _flatten(path: str, value: Any, aliases: Mapping[str, str]) -> Iterator[str]:

@@ -20,6 +20,8 @@ DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class"
 _VERSIONS = {
     **WORKLOAD_VERSIONS,
     "PriorityClass": "scheduling.k8s.io/v1",
+    "ResourceClaim": "resource.k8s.io/v1",
+    "ResourceClaimTemplate": "resource.k8s.io/v1",
     "RuntimeClass": "node.k8s.io/v1",
     "StorageClass": "storage.k8s.io/v1",
 }
@@ -91,6 +93,7 @@ def workload_set(seed: int) -> WorkloadSet:
         objects.append(manifest(kind, name, spec=_workload_spec(rng, kind, name, has_quota=has_quota)))
     if has_quota:
         policies.append(_quota(rng))
+    policies += _add_device_claims(Choices(f"devices {seed}"), objects)
     for item in (*policies, *objects):
         item["metadata"]["namespace"] = f"set-{seed}"
     return WorkloadSet(f"set-{seed}", policies, objects)
@@ -106,6 +109,20 @@ def rejected_sets() -> list[WorkloadSet]:
     limits = {"limits": [{"type": "Container", "default": {"cpu": "1"}}]}
     policy = manifest("LimitRange", "limits", metadata={"namespace": "invalid"}, spec=limits)
     return [WorkloadSet("invalid", [policy], [invalid]), WorkloadSet("terminating", [], [late], terminating=True)]
+
+
+def _add_device_claims(rng: Choices, objects: Objects) -> Objects:
+    """Give some pods and workloads claims from a template, and return that template."""
+    for item in objects:
+        spec = item["spec"].get("jobTemplate", item)["spec"]
+        spec = spec.get("template", item)["spec"]
+        if "containers" in spec and rng.random() < 0.3:
+            names = ("gpu", "spare")[: rng.randint(1, 2)]
+            spec["resourceClaims"] = [{"name": name, "resourceClaimTemplateName": "gpus"} for name in names]
+    exactly = {"deviceClassName": "gpu.example.com", "allocationMode": "ExactCount", "count": rng.randint(1, 2)}
+    metadata = rng.some(0.5, labels={"team": "ml"}, annotations={"example.com/note": "n"})
+    spec = {"metadata": metadata, "spec": {"devices": {"requests": [{"name": "gpu", "exactly": exactly}]}}}
+    return [manifest("ResourceClaimTemplate", "gpus", spec=spec)]
 
 
 def _bare_pod(rng: Choices, name: str, *, has_quota: bool) -> Object:

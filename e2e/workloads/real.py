@@ -22,6 +22,7 @@ if TYPE_CHECKING:
 OPTIONS = Options(
     kube_controller_manager=True, controller_manager_arguments=("--kube-api-qps=1000", "--kube-api-burst=1000")
 )
+_CLAIMS = ("PersistentVolumeClaim", "ResourceClaim")
 _TIMEOUT = 180
 _STALE_QUOTA = "status unknown for quota"
 _REJECTED = ("is forbidden", "is invalid")
@@ -56,7 +57,7 @@ def created_objects(cluster: ControlPlane, shared: Objects, sets: Sequence[Workl
         exc.add_note(", ".join(_unfinished(api, namespaces)))
         raise
     found: dict[str, Objects] = {namespace: [] for namespace in namespaces}
-    for item in _list(api, "Pod", "PersistentVolumeClaim", "ReplicaSet", "StatefulSet", "ReplicationController"):
+    for item in _list(api, "Pod", *_CLAIMS, "ReplicaSet", "StatefulSet", "ReplicationController"):
         found.get(item["metadata"]["namespace"], []).append(item)
     return found
 
@@ -117,7 +118,7 @@ def _rejected(api: ApiClient) -> set[str]:
 def _unfinished(api: ApiClient, namespaces: set[str]) -> Iterator[str]:
     """Yield the objects that have neither all their dependents nor a rejection, and start StatefulSet pods."""
     rejected = _rejected(api)
-    listed = _list(api, *WORKLOAD_VERSIONS, "Pod", "PersistentVolumeClaim")
+    listed = _list(api, *WORKLOAD_VERSIONS, "Pod", *_CLAIMS)
     items = [item for item in listed if item["metadata"]["namespace"] in namespaces]
     owned = Counter(owner["uid"] for item in items for owner in item["metadata"].get("ownerReferences", ()))
     for item in items:
@@ -131,7 +132,7 @@ def _unfinished(api: ApiClient, namespaces: set[str]) -> Iterator[str]:
 
 def _dependents(item: Object) -> int | None:
     """Return how many objects an object will own, or None if its controller has not seen it yet."""
-    kind, spec, status = item["kind"], item["spec"], item["status"]
+    kind, spec, status = item["kind"], item["spec"], item.get("status", {})
     if item["apiVersion"] == "apps/v1" and not status.get("observedGeneration"):
         return None
     if spec.get("paused") or spec.get("suspend"):
@@ -141,5 +142,5 @@ def _dependents(item: Object) -> int | None:
     if kind == "Job":
         return int(min(spec["parallelism"], spec.get("completions", spec["parallelism"])))
     if kind == "Pod":
-        return sum("ephemeral" in volume for volume in spec.get("volumes", ()))
+        return sum("ephemeral" in volume for volume in spec.get("volumes", ())) + len(spec.get("resourceClaims", ()))
     return int(status.get("desiredNumberScheduled", spec.get("replicas", 0)))
