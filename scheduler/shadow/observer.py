@@ -15,6 +15,7 @@ from scheduler.cycle.algorithm import NoNodesError
 from scheduler.cycle.handlers import EventHandlers
 from scheduler.explain.agreement import agreement
 from scheduler.framework.status import PluginError
+from scheduler.plugins.dynamic_resources.demand import needs_devices
 from scheduler.shadow.bind_order import decide, explanation
 from scheduler.shadow.overlap import HISTORY, Attempt, Overlap
 from scheduler.shadow.report import Observation, Outcome
@@ -167,6 +168,11 @@ class Observer(EventHandlers):
         """Report an attempt that agrees in the current state, or open a difference. `node` is "" for a refusal."""
         pod, start = attempt.pod, time.perf_counter()
         profile = self._profiles[pod.scheduler_name]
+        if needs_devices(pod.shape, self._state.objects):
+            # The claims are written before the bind. They would leave only the other scheduler's node to choose.
+            log.info("Pod %s was not compared: it needs devices", pod.key)
+            self._tally.failed += 1
+            return
         try:
             decision = decide(self._state, profile, pod)
             took = time.perf_counter() - start

@@ -19,6 +19,7 @@ from scheduler.shadow.observer import Observer
 from scheduler.shadow.report import Outcome, Tally
 from scheduler.shadow.service import default_profiles
 from tests.builders import node, pod
+from tests.fakes.devices import allocated, claim, user
 
 if TYPE_CHECKING:
     from scheduler.shadow.report import Observation
@@ -89,6 +90,13 @@ def test_a_choice_among_the_best_agrees(world: World) -> None:
     world.bind("a", "n2")
     assert world.outcomes == [("a", Outcome.AGREED)]
     assert world.seen[0].node == "n2"
+
+
+def test_a_pod_with_devices_is_not_counted_as_agreement(world: World) -> None:
+    world.cluster.put(claim("a", status=allocated("n2", "gpu-0", users=["a"])))
+    world.cluster.put(user("a").scheduler("other").build())
+    world.bind("a", "n2")
+    assert (world.outcomes, world.tally.failed, len(world.state.pods)) == ([], 1, 1)
 
 
 def test_the_decision_is_taken_before_the_pod_counts(world: World) -> None:

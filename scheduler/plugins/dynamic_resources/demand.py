@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from scheduler.api.devices import AllocationResult, ResourceClaim
     from scheduler.cache.objects import ObjectStore
     from scheduler.cache.pods import PodInfo
+    from scheduler.cache.shapes import PodShape
 
 
 class Demand(msgspec.Struct, frozen=True):
@@ -29,6 +30,11 @@ class Demand(msgspec.Struct, frozen=True):
     unallocated: list[ResourceClaim]
     backed: dict[str, str]
     leftover: ResourceClaim | None
+
+
+def needs_devices(shape: PodShape, objects: ObjectStore) -> bool:
+    """Return whether a pod has claims, or requests a resource that a DeviceClass backs."""
+    return bool(shape.pod.spec.resource_claims or extended.backed_resources(shape, objects))
 
 
 def demand_of(pod: PodInfo, objects: ObjectStore, *, share_holds: bool = False) -> Demand | None:

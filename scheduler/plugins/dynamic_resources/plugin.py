@@ -34,7 +34,7 @@ from scheduler.plugins.dynamic_resources.budget import Budgets
 from scheduler.plugins.dynamic_resources.claim_client import ClaimClient
 from scheduler.plugins.dynamic_resources.claims import ClaimError, claims_of, consumers
 from scheduler.plugins.dynamic_resources.cleanup import Cleanup
-from scheduler.plugins.dynamic_resources.demand import demand_of
+from scheduler.plugins.dynamic_resources.demand import demand_of, needs_devices
 from scheduler.plugins.dynamic_resources.duplicates import DuplicateReporter
 from scheduler.plugins.dynamic_resources.evaluation import Evaluation
 from scheduler.plugins.dynamic_resources.extended import device_resources
@@ -310,8 +310,7 @@ class DynamicResources(
 def refusal(shape: PodShape, objects: ObjectStore) -> Status | None:
     """Return the rejection for a pod that needs devices while their kinds cannot be read, or None."""
     problem = kinds.unavailable(objects)
-    needs_devices = problem and (shape.pod.spec.resource_claims or extended.backed_resources(shape, objects))
-    return unresolvable(problem) if needs_devices else None
+    return unresolvable(problem) if problem and needs_devices(shape, objects) else None
 
 
 def _may_need_devices(shape: PodShape) -> bool:
