@@ -431,10 +431,10 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumes, persistentvolumeclaims]
     verbs: [patch]
-  # Device allocation. Claims are patched for their finalizer, and created and deleted for extended resources.
+  # Device allocation. Claims are changed for their finalizer, and created and deleted for extended resources.
   - apiGroups: [resource.k8s.io]
     resources: [resourceclaims]
-    verbs: [create, patch, delete]
+    verbs: [create, update, patch, delete]
   # The API server checks resourceclaims/binding when status.allocation or status.reservedFor changes.
   - apiGroups: [resource.k8s.io]
     resources: [resourceclaims/status, resourceclaims/binding]

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 EVERYTHING = VALUES["everything"]
 READ = frozenset({"get", "list", "watch"})
 CLAIM_WRITES = {
-    *(("resource.k8s.io", "resourceclaims", verb) for verb in ("create", "patch", "delete")),
+    *(("resource.k8s.io", "resourceclaims", verb) for verb in ("create", "update", "patch", "delete")),
     *(
         ("resource.k8s.io", f"resourceclaims/{sub}", verb)
         for sub in ("status", "binding")

@@ -9,12 +9,13 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
+from scheduler.client import claim_protobuf
 from scheduler.client.annotationwriter import AnnotationWriter
 from scheduler.client.binding import Binder, BindSettings
 from scheduler.client.errors import ApiError, BindError
 from scheduler.client.eventwriter import EventSettings, EventWriter
 from scheduler.client.interface import Writer
-from scheduler.client.kinds import PODS
+from scheduler.client.kinds import PODS, RESOURCE_CLAIMS
 from scheduler.client.slots import Rank, Slots
 from scheduler.client.status import StatusPatch
 from scheduler.client.statuswriter import StatusWriter
@@ -195,14 +196,33 @@ class Dispatcher(Writer):
         path = request.resource.path(request.namespace, "" if method == "POST" else request.name, request.subresource)
         with self._calls:
             async with self._slots.slot(Rank.STATUS):
-                response = await self._session.request(
-                    method,
-                    path,
-                    body=None if request.body is None else msgspec.json.encode(request.body),
-                    content_type=MERGE_PATCH if method == "PATCH" else JSON,
-                    within=self._settings.request_timeout,
-                )
+                try:
+                    response = await self._session.request(
+                        method,
+                        path,
+                        body=None if request.body is None else _encode_like_go(request.body),
+                        content_type=MERGE_PATCH if method == "PATCH" else JSON,
+                        within=self._settings.request_timeout,
+                    )
+                except ApiError as exc:
+                    if method != "PATCH" or request.resource is not RESOURCE_CLAIMS:
+                        raise
+                    response = await self._patch_claim_as_protobuf(request, path, exc)
         return msgspec.json.decode(response, type=dict)
+
+    async def _patch_claim_as_protobuf(self, request: ObjectRequest, path: str, rejection: ApiError) -> bytes:
+        """Repeat a claim's patch as an update if `claim_protobuf` can help. Otherwise raise the rejection."""
+        patch = request.body or {}
+        if not claim_protobuf.can_help(patch, rejection):
+            raise rejection
+        within, protobuf = self._settings.request_timeout, claim_protobuf.PROTOBUF
+        whole = request.resource.path(request.namespace, request.name)  # Reading the status needs another permission.
+        stored = await self._session.request("GET", whole, accept=protobuf, within=within)
+        try:
+            body = claim_protobuf.patched(stored, patch)
+        except ValueError as exc:
+            raise rejection from exc
+        return await self._session.request("PUT", path, body=body, content_type=protobuf, within=within)
 
     async def update_volume(self, volume: PersistentVolume) -> PersistentVolume:
         """Reserve a volume; see ``interface.Writer.update_volume``."""
@@ -254,6 +274,14 @@ class Dispatcher(Writer):
             drained = False
         drained &= await self._statuses.drain(max(0.0, deadline - clock()))
         return await self._events.drain(max(0.0, deadline - clock())) and drained
+
+
+def _encode_like_go(manifest: Manifest) -> bytes:
+    """Escape what Go escapes, so that embedded raw JSON keeps its bytes when the API server applies a later patch."""
+    encoded = msgspec.json.encode(manifest)
+    for character in "<>&\u2028\u2029":
+        encoded = encoded.replace(character.encode(), b"\\u%04x" % ord(character))
+    return encoded
 
 
 class _Calls:

@@ -53,10 +53,10 @@ rules:
     verbs: [patch]
   {{- /* The value is absent after `helm upgrade --reuse-values` from a release without it. */}}
   {{- if ne (toString .Values.rbac.devices) "false" }}
-  # Device allocation. Claims are patched for their finalizer, and created and deleted for extended resources.
+  # Device allocation. Claims are changed for their finalizer, and created and deleted for extended resources.
   - apiGroups: [resource.k8s.io]
     resources: [resourceclaims]
-    verbs: [create, patch, delete]
+    verbs: [create, update, patch, delete]
   # The API server checks resourceclaims/binding when status.allocation or status.reservedFor changes.
   - apiGroups: [resource.k8s.io]
     resources: [resourceclaims/status, resourceclaims/binding]

@@ -16,7 +16,7 @@ CLASSES, CLAIMS, SLICES, TAINT_RULES = WATCHES
 (PODS,) = built_in("Pod")
 
 WRITES: Final = (
-    CLAIMS.allow("create", "patch", "delete"),
+    CLAIMS.allow("create", "update", "patch", "delete"),
     CLAIMS.allow("update", "patch", subresource="status"),
     CLAIMS.allow("update", "patch", subresource="binding"),
     PODS.allow("get"),
