@@ -313,12 +313,14 @@ class DeviceCondition(_Sparse, frozen=True, kw_only=True):
 
 
 class AllocatedDeviceStatus(_Sparse, frozen=True, kw_only=True):
-    """resource.k8s.io/v1 AllocatedDeviceStatus."""
+    """resource.k8s.io/v1 AllocatedDeviceStatus. The data is read only because a change of it requeues pods."""
 
     driver: str = ""
     pool: str = ""
     device: str = ""
     conditions: tuple[DeviceCondition, ...] = ()
+    data: Any = None
+    network_data: Any = None
 
 
 class ResourceClaimConsumerReference(Model, frozen=True, kw_only=True):

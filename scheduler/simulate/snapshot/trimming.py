@@ -37,6 +37,8 @@ _VOLCANO_ANNOTATIONS: Final = POD_ANNOTATIONS | {
 
 LEFT_OUT: Final = frozenset(
     {
+        "AllocatedDeviceStatus.data",
+        "AllocatedDeviceStatus.network_data",
         "AzureFileVolumeSource.secret_name",
         "AzureFileVolumeSource.secret_namespace",
         "AzureFileVolumeSource.share_name",
