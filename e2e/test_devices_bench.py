@@ -11,7 +11,8 @@ from e2e.perf.bench import BERTH, REPOSITORY
 
 @pytest.mark.timeout(900)  # the programs may have to be built first
 @pytest.mark.parametrize(
-    ("scheduler", "violations"), [(BERTH, 0), ("{bench} wrong-scheduler --kubeconfig {kubeconfig} --nodes 5", 20)]
+    ("scheduler", "violations"),
+    [(BERTH, 0), ("{bench} wrong-scheduler --kubeconfig {kubeconfig} --scheduler-name berth", 20)],
 )
 def test_only_a_scheduler_that_allocates_passes(tmp_path, scheduler, violations):
     for name, path in tools.ensure(["bench", "etcd", "kube-apiserver"]).items():

@@ -19,7 +19,7 @@ TAINT_RULES: Final = "DeviceTaintRule"
 
 
 class Inventory:
-    """The pools of a cluster, built on first use. `changed` collects the pools that changed; its reader clears it."""
+    """The pools of a cluster, built on first use. `changed` collects the pools that changed, once it is a set."""
 
     def __init__(self, objects: ObjectStore) -> None:
         self._objects = objects
@@ -29,7 +29,7 @@ class Inventory:
         """The number of slices by node name and pool. Slices without a node name are under ""."""
         self._rules: dict[str, DeviceTaintRule] = {}
         self._pools: dict[PoolId, Pool] = {}
-        self.changed: set[PoolId] = set()
+        self.changed: set[PoolId] | None = None
         for kind, update in ((SLICES, self._update_slice), (TAINT_RULES, self._update_rule)):
             objects.listen(kind, update)
             for item in objects.all(kind):
@@ -92,8 +92,8 @@ class Inventory:
 
     def _invalidate(self, pool_ids: Iterable[PoolId]) -> None:
         for pool_id in pool_ids:
-            built = self._pools.pop(pool_id, None)
-            if pool_id in self._slices or built is not None:
+            self._pools.pop(pool_id, None)
+            if self.changed is not None:
                 self.changed.add(pool_id)
 
 

@@ -113,11 +113,11 @@ class NodeGroups:
         changed = None if self._position < 0 else nodes.log.rows(self._position, _VISIBILITY)
         self._dirty.update(range(nodes.size) if changed is None else changed.tolist())
         self._position = nodes.log.end
-        for pool_id in inventory.changed:
+        for pool_id in inventory.changed or ():
             self._dirty.update(self._rows_by_pool.get(pool_id, ()))
             if changed is not None and (pool := inventory.pool(pool_id)) is not None:
                 self._dirty.update(self._rows_seeing(pool))
-        inventory.changed.clear()
+        inventory.changed = set()
         for pool_id in usage.changed or ():
             rows = self._rows_by_pool.get(pool_id, ())
             pool = inventory.pool(pool_id)

@@ -5,7 +5,9 @@ import asyncio
 from scheduler.api.decode import decode_object
 from scheduler.client.kinds import RESOURCE_CLAIMS
 from scheduler.client.memory import MemoryWriter
-from tests.builders import node, pod
+from scheduler.devices.search import Search
+from scheduler.devices.state import devices_of
+from tests.builders import node, pod, state
 from tests.cycle.rig import Rig
 
 DRIVER = "gpu.example.com"
@@ -82,6 +84,26 @@ def user(name, *claims, builder=None):
     for each in claims or (name,):
         builder = builder.add("spec.resourceClaims", {"name": each, "resourceClaimName": each})
     return builder
+
+
+def cluster_with(*objects, nodes="n"):
+    """Return a cluster state with the class "gpu", the objects, and one node for each letter."""
+    cluster = state([node(name) for name in nodes])
+    for each in (device_class(), *objects):
+        cluster.set_object(type(each).__name__, each)
+    return cluster
+
+
+def searched(objects, *claims, tick=lambda: None, **options):
+    """Return a search on the node "n" that has not run yet."""
+    cluster = cluster_with(*objects)
+    return Search(devices_of(cluster), claims, cluster.nodes.node(0), tick, **options)
+
+
+def chosen(objects, *claims):
+    """Return the names of the devices that the claims get on the node "n", or None."""
+    search = searched(objects, *claims)
+    return [pick.entry.device.name for picks in search.picks.by_claim for pick in picks] if search.run() else None
 
 
 class InterceptingWriter(MemoryWriter):

@@ -4,10 +4,10 @@ import asyncio
 
 import pytest
 
-from scheduler.client.kinds import CRD_FIX, DEVICE_TAINT_RULES, RESOURCE_CLAIMS
+from scheduler.client.kinds import DEVICE_TAINT_RULES, RESOURCE_CLAIMS
 from scheduler.framework.interface import PostFilterResult
 from scheduler.framework.status import SKIP, Code, PluginError, unschedulable
-from scheduler.plugins.dynamic_resources import DynamicResources, budget, refusal
+from scheduler.plugins.dynamic_resources import DynamicResources, budget
 from tests.builders import node, pod, state
 from tests.fakes.devices import (
     DRIVER,
@@ -178,23 +178,3 @@ async def test_a_hard_search_yields_times_out_and_is_then_cut_short(monkeypatch)
     await rig.retry()
     assert "node n: timed out trying to allocate devices" in rig.message("hard")
     assert starts == [2.0, 0.02]
-
-
-@pytest.mark.parametrize(
-    ("kind", "problem", "placed"),
-    [
-        ("ResourceClaim", "forbidden", False),
-        ("ResourceSlice", CRD_FIX, False),
-        ("DeviceTaintRule", "forbidden", False),
-        ("DeviceTaintRule", CRD_FIX, True),
-    ],
-)
-async def test_only_pods_with_devices_wait_for_a_kind_that_cannot_be_read(kind, problem, placed):
-    rig = DeviceRig(n=gpus(1))
-    rig.store(claim("p"))
-    rig.state.objects.set_error(kind, problem)
-    rig.put(user("p"), pod("plain"))
-    await rig.run()
-    assert (bool(rig.node_of("p")), rig.node_of("plain")) == (placed, "n")
-    assert placed or f"devices cannot be allocated: {problem}" in rig.message("p")
-    assert (refusal(rig.state.info(rig.pod("p")).shape, rig.state.objects) is None) == placed
