@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 import pytest_asyncio
 
-from e2e import berth, rivals, tools
+from e2e import berth, device_lab, rivals, tools
 from e2e.chart import Helm
 from e2e.controlplane import ControlPlane, HollowKubelet, Options
 from e2e.page.browser import BrowserError, find_browser, running_browser
@@ -32,7 +32,8 @@ _NEEDS = {
     "helm": ("helm",),
     "kubectl": ("kubectl",),
     "complete_cluster": (*tools.CONTROL_PLANE, "kubectl"),
-    "chaos_programs": ("etcd", "kube-apiserver"),
+    "chaos_programs": ("etcd", "kube-apiserver", "kube-controller-manager"),
+    "device_cluster": ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"),
     "volcano_cluster": ("etcd", "kube-apiserver"),
 }
 _names = itertools.count(1)
@@ -99,6 +100,21 @@ def contested() -> Iterator[ControlPlane]:
     """A control plane with the volume controller, for tests that run Berth and kube-scheduler beside each other."""
     with rivals.control_plane() as cluster:
         yield cluster
+
+
+@pytest.fixture(scope="session")
+def device_cluster(helm: Helm) -> Iterator[ControlPlane]:
+    """A control plane with the resource claim controller, two nodes, and the chart's roles for Berth and Volcano."""
+    with device_lab.control_plane(helm) as cluster:
+        yield cluster
+
+
+@pytest.fixture
+def lab(device_cluster: ControlPlane) -> Iterator[device_lab.Lab]:
+    """A namespace and a device driver of the test's own. The pods are gone after it."""
+    made = device_lab.Lab(device_cluster, f"lab-{next(_names)}")
+    yield made
+    made.clear()
 
 
 @pytest.fixture(scope="module")

@@ -24,6 +24,9 @@ CUT_BEFORE: Final = "cut before"
 """The connection ends, and the API server never hears of the request."""
 CUT_AFTER: Final = "cut after"
 """The connection ends when the API server has done what it was asked for."""
+HELD: Final = "held"
+"""The request waits in the proxy until the test sets ``Fault.release``."""
+_LONGEST_HOLD: Final = 90.0
 _END: Final = b"\r\n\r\n"
 _PIECE: Final = 2**16
 
@@ -72,11 +75,12 @@ class Fault:
     times: int = 1
     hits: int = 0
     bodies: list[bytes] = field(default_factory=list)
+    release: threading.Event = field(default_factory=threading.Event)
 
     @property
     def passes_on(self) -> bool:
         """Whether the API server hears of the request nevertheless."""
-        return self.outcome.done if isinstance(self.outcome, Refusal) else self.outcome == CUT_AFTER
+        return self.outcome.done if isinstance(self.outcome, Refusal) else self.outcome in (CUT_AFTER, HELD)
 
     def spent(self) -> bool:
         """Whether as many requests have failed as were to."""
@@ -118,6 +122,7 @@ class FaultyApiServer:
         self.kubeconfig.write_text(json.dumps(content))
         self.faults: list[Fault] = []
         self._writes: list[tuple[str, int]] = []
+        self._conversations: set[_Conversation] = set()
         self._loop = asyncio.new_event_loop()
         self._thread = threading.Thread(target=self._run, name="faulty-api-server", daemon=True)
         self._listening = threading.Event()
@@ -132,6 +137,8 @@ class FaultyApiServer:
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
+        for fault in self.faults:
+            fault.release.set()
         self._loop.call_soon_threadsafe(self._stopped.set)
         self._thread.join(30.0)
 
@@ -140,6 +147,13 @@ class FaultyApiServer:
         fault = Fault(patterns, outcome, times)
         self.faults.append(fault)
         return fault
+
+    def silence(self, pattern: str) -> int:
+        """Drop all further data of the open responses whose request matches, such as a watch. Return their number."""
+        matching = [each for each in self._conversations.copy() if fnmatch.fnmatchcase(each.latest, pattern)]
+        for conversation in matching:
+            conversation.silent = True
+        return len(matching)
 
     def answers(self, pattern: str) -> list[int]:
         """The API server's answers to the writes that match and were passed on."""
@@ -171,9 +185,11 @@ class FaultyApiServer:
         with suppress(OSError, asyncio.IncompleteReadError):
             upstream = await asyncio.open_connection(self._upstream.hostname, self._upstream.port, ssl=self._client)
             conversation = _Conversation(reader, writer, *upstream, self)
+            self._conversations.add(conversation)
             try:
                 await conversation.run()
             finally:
+                self._conversations.remove(conversation)
                 upstream[1].transport.abort()
         writer.transport.abort()
 
@@ -201,6 +217,8 @@ class _Conversation:
         self._reader, self._writer = reader, writer
         self._upstream_reader, self._upstream_writer = upstream_reader, upstream_writer
         self._proxy = proxy
+        self.latest = ""
+        self.silent = False
         self._asked = ""
         self._fault: Fault | None = None
 
@@ -222,9 +240,13 @@ class _Conversation:
             body = await self._reader.readexactly(int(lengths[0]) if lengths else 0)
             method, target, _ = request.split(" ")
             asked = f"{method} {target.partition('?')[0]}"
+            self.latest, self.silent = asked, False
             fault = self._proxy.fault_for(asked)
             if fault is not None:
                 fault.bodies.append(body)
+                if fault.outcome == HELD:
+                    await asyncio.to_thread(fault.release.wait, _LONGEST_HOLD)
+                    fault = None
             if (
                 fault is None
                 or fault.outcome == CUT_AFTER
@@ -250,5 +272,6 @@ class _Conversation:
                     self._writer.close()
                     await self._writer.wait_closed()
                 return
-            self._writer.write(data)
-            await self._writer.drain()
+            if not self.silent:
+                self._writer.write(data)
+                await self._writer.drain()

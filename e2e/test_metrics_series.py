@@ -50,7 +50,6 @@ NOT_THERE = (
     'scheduler_goroutines{operation="[!b]*',
     'scheduler_framework_extension_point_duration_seconds_*extension_point="Sign"*',
     'scheduler_plugin_execution_duration_seconds_*extension_point="Sign"*',
-    'scheduler_plugin_execution_duration_seconds_*"ScoreExtensionNormalize"*plugin="DynamicResources"*',
 )
 #: What each of them may happen not to show. Single plugins are timed in one cycle of ten, and these are asked about a
 #: pod or two. Of several hints that an event has for a pod, kube-scheduler runs a random one first, and no more once

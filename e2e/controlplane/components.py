@@ -100,7 +100,7 @@ def kube_controller_manager(layout: Layout, options: Options, kubeconfig: Path, 
         "--use-service-account-credentials=true",
         f"--service-account-private-key-file={layout.file('service-accounts.key')}",
         f"--root-ca-file={layout.file('ca.crt')}",
-        f"--controllers={','.join(['*', *('-' + name for name in _WITHOUT_CONTROLLERS)])}",
+        f"--controllers={','.join([*options.controllers, *('-' + name for name in _WITHOUT_CONTROLLERS)])}",
         *_feature_flags(options),
         *options.controller_manager_arguments,
     ]

@@ -26,12 +26,14 @@ class Options:
     ``ControlPlane.create_namespace``.
     ``kubernetes`` is an older minor version to run (``"1.31"``; default ``$BERTH_E2E_KUBERNETES``): the real release
     if it is packaged, else the current one with ``--emulated-version``.
+    ``controllers`` are those that kube-controller-manager runs.
     ``programs`` replaces components with other programs of ``e2e.tools`` (``{"etcd": "etcd-3.4"}``).
     ``directory`` gets configuration and logs and is kept; without it they go into a temporary folder that is
     removed in the end. ``start_timeout`` is in seconds, for each component.
     """
 
     kube_controller_manager: bool = False
+    controllers: tuple[str, ...] = ("*",)
     kube_scheduler: bool = False
     feature_gates: Mapping[str, bool] = field(default_factory=dict)
     runtime_config: Mapping[str, str] = field(default_factory=dict)
