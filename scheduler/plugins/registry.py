@@ -11,6 +11,13 @@ from typing import Final
 
 from scheduler.framework.registration import Registration
 
+
+def _contrib(name: str, module: str, *, has_args: bool = True) -> Registration:
+    """Register a plugin of scheduler-plugins. Its module has a class of that name, and one for its arguments."""
+    path = f"scheduler.contrib.{module}:{name}"
+    return Registration(name, path, args=f"{path}Args" if has_args else None)
+
+
 _REGISTRATIONS: Final = (
     Registration("SchedulingGates", "scheduler.plugins.scheduling_gates:make"),
     Registration("PrioritySort", "scheduler.plugins.priority_sort:make"),
@@ -37,6 +44,19 @@ _REGISTRATIONS: Final = (
         "scheduler.volcano.nodes.score_plugin:NodeOrder",
         args="scheduler.volcano.nodes.scorer:NodeOrderArgs",
     ),
+    Registration("GangScheduling", "scheduler.plugins.gang_scheduling:make"),
+    Registration("TopologyPlacementGenerator", "scheduler.plugins.topology_placement:make"),
+    Registration("PodGroupPodsCount", "scheduler.plugins.pod_group_pods_count:make"),
+    _contrib("Coscheduling", "coscheduling"),
+    _contrib("CapacityScheduling", "capacity_scheduling", has_args=False),
+    _contrib("PreemptionToleration", "preemption_toleration"),
+    _contrib("NodeResourcesAllocatable", "node_resources_allocatable"),
+    _contrib("NodeMetadata", "node_metadata"),
+    _contrib("PodState", "pod_state", has_args=False),
+    _contrib("QOSSort", "qos_sort", has_args=False),
+    _contrib("TargetLoadPacking", "trimaran"),
+    _contrib("LoadVariationRiskBalancing", "trimaran"),
+    _contrib("NodeResourceTopologyMatch", "node_resource_topology"),
 )
 
 IN_TREE: Final = MappingProxyType({entry.name: entry for entry in _REGISTRATIONS})

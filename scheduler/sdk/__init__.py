@@ -1,5 +1,8 @@
 """The public Python API: everything needed to write a plugin and to run a simulation. See docs/plugins.md."""
 
+from importlib import import_module
+from typing import TYPE_CHECKING
+
 from scheduler.api.kinds import Kind, Permission, built_in
 from scheduler.api.meta import ObjectMeta, ObjectReference
 from scheduler.api.objects import Node, Pod
@@ -49,9 +52,18 @@ from scheduler.framework.status import SKIP, Code, PluginError, Status, error, u
 from scheduler.framework.vector.by_value import ByValue
 from scheduler.framework.waiting import WaitingPod
 from scheduler.framework.watched import Watched
-from scheduler.sdk.simulation import simulate
-from scheduler.simulate.admission import AdmissionError
-from scheduler.simulate.decisions import PodDecision
+
+if TYPE_CHECKING:
+    from scheduler.sdk.simulation import simulate
+    from scheduler.simulate.admission import AdmissionError
+    from scheduler.simulate.decisions import PodDecision
+
+_LAZY = {
+    "simulate": "scheduler.sdk.simulation",
+    "AdmissionError": "scheduler.simulate.admission",
+    "PodDecision": "scheduler.simulate.decisions",
+}
+"""A plugin in a running scheduler should not load the simulator."""
 
 __all__ = [
     "MAX_NODE_SCORE",
@@ -135,3 +147,10 @@ __all__ = [
     "unschedulable",
     "wait_for",
 ]
+
+if not TYPE_CHECKING:  # Type checkers should still reject unknown names.
+
+    def __getattr__(name: str) -> object:
+        if name not in _LAZY:
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        return getattr(import_module(_LAZY[name]), name)

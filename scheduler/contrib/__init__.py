@@ -1,0 +1,1 @@
+"""The plugins of kubernetes-sigs/scheduler-plugins. They import nothing of Berth but `scheduler.sdk`."""
