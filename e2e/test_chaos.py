@@ -1,4 +1,4 @@
-"""A short chaos run, and the same harness with the fence switched off."""
+"""A short chaos run, and the same harness with a safeguard switched off."""
 
 from __future__ import annotations
 
@@ -29,9 +29,15 @@ def test_random_faults_cause_no_violation(tmp_path: Path):
     assert len({record.holder for record in history if isinstance(record, Lease) and record.holder}) > 1
     assert any(isinstance(record, Write) and record.protocol == "HTTP/2" for record in history)
     assert any(isinstance(record, Pod) and record.gang and record.node for record in history)
+    assert any(isinstance(record, Pod) and record.driver and record.node for record in history)
     assert [record for record in history if isinstance(record, Audit)][-1].gauges["pending"] == 0
 
 
 def test_the_run_fails_with_the_fence_switched_off(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     assert main(["--no-fence", "--faults=1", "--kinds=sigstop", f"--output={tmp_path}"]) == 1
     assert f"{checker.DEPOSED_WRITE}: berth-" in capsys.readouterr().out
+
+
+def test_the_run_fails_if_devices_in_flight_count_as_free(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
+    assert main(["--no-holds", "--faults=10", "--kinds=claim-delayed", f"--output={tmp_path}"]) == 1
+    assert f"{checker.DOUBLE_ALLOCATION}: " in capsys.readouterr().out

@@ -32,6 +32,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--seed", type=int, default=1, help="seed of faults and churn (default %(default)s)")
     parser.add_argument("--kinds", nargs="+", choices=KINDS, default=KINDS, metavar="KIND", help="any of %(choices)s")
     parser.add_argument("--no-fence", action="store_true", help="negative control: a deposed leader keeps writing")
+    parser.add_argument("--no-holds", action="store_true", help="negative control: devices in flight count as free")
     parser.add_argument("--output", type=Path, default=Path("build/chaos"), help="for logs (default %(default)s)")
     options = parser.parse_args(arguments)
     if options.faults < 1:
@@ -39,7 +40,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
     options.output.mkdir(parents=True, exist_ok=True)
     directory = Path(tempfile.mkdtemp(prefix=f"seed-{options.seed}-", dir=options.output)).resolve()
     print(f"logs and history: {directory}", flush=True)
-    plan = Plan(faults=options.faults, seed=options.seed, kinds=tuple(options.kinds), fence=not options.no_fence)
+    sabotage = tuple(name for name in ("fence", "holds") if getattr(options, f"no_{name}"))
+    plan = Plan(faults=options.faults, seed=options.seed, kinds=tuple(options.kinds), sabotage=sabotage)
     try:
         history = run(plan, directory)
     except tools.ToolError as exc:
@@ -56,6 +58,9 @@ def _activity(history: History) -> dict[str, int]:
     return {
         "seconds": round(history[-1].time - history[0].time),
         "pods bound": len({record.name for record in history if isinstance(record, Pod) and record.node}),
+        "pods bound with devices": len(
+            {one.name for one in history if isinstance(one, Pod) and one.driver and one.node}
+        ),
         "gangs bound": len({one.gang for one in history if isinstance(one, Pod) and one.gang and one.node}),
         "leader changes": sum(old != new for old, new in itertools.pairwise(holders)),
         "audits": sum(isinstance(record, Audit) for record in history),

@@ -6,6 +6,7 @@ import signal
 from collections import Counter, defaultdict
 from typing import TYPE_CHECKING, NamedTuple
 
+from e2e.chaos.device_checker import DOUBLE_ALLOCATION, MISSING_DEVICE, DeviceReplay
 from e2e.chaos.history import Audit, Exit, Gang, Lease, Node, Pod, Queue, Unhandled, Write
 
 if TYPE_CHECKING:
@@ -36,6 +37,8 @@ CHECKS = (
     PARTIAL_GANG,
     OVERTAKEN_GANG,
     OVER_CAPABILITY,
+    DOUBLE_ALLOCATION,
+    MISSING_DEVICE,
 )
 
 
@@ -49,7 +52,8 @@ class Violation(NamedTuple):
 
 def check(history: History) -> list[Violation]:
     """Return all violations in the history, oldest first."""
-    replays = (_Replay(), _GangReplay())
+    devices = DeviceReplay()
+    replays = (devices, _Replay(devices), _GangReplay())
     return [
         Violation(record.time, *found) for record in history for replay in replays for found in replay.apply(record)
     ]
@@ -58,7 +62,8 @@ def check(history: History) -> list[Violation]:
 class _Replay:
     """The cluster at one point of a history. Methods yield (check, detail) for each violation."""
 
-    def __init__(self) -> None:
+    def __init__(self, devices: DeviceReplay) -> None:
+        self._devices = devices
         self._nodes: dict[str, Node] = {}  # Includes deleted nodes, which a late bind can still name.
         self._pods: dict[str, Pod] = {}
         self._used: defaultdict[str, Counter[str]] = defaultdict(Counter)
@@ -109,7 +114,7 @@ class _Replay:
     def _audit(self, audit: Audit) -> Iterator[tuple[str, str]]:
         nodes = [node for node in self._nodes.values() if not node.deleted]
         pending = [pod for pod in self._pods.values() if not pod.node and not pod.gang]
-        for pod in pending:
+        for pod in filter(self._devices.can_serve, pending):
             if fitting := [node.name for node in nodes if not node.cordoned and self._fits(pod, node)]:
                 yield LOST_POD, f"{pod.name} is pending although it fits on {fitting[0]}"
         for name, gauge, expected in (
@@ -128,7 +133,7 @@ class _Replay:
 
 
 class _GangReplay:
-    """The gangs and queues at one point of a history. It assumes that some node always has room for a gang."""
+    """The gangs and queues at one point of a history. It assumes that only its queue can hold a gang back."""
 
     def __init__(self) -> None:
         self._queues: dict[str, Queue] = {}

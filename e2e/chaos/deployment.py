@@ -19,13 +19,13 @@ if TYPE_CHECKING:
 
 LEASE_DURATION, RENEW_DEADLINE = 5, 3
 _ELECTION = {"leaseDuration": f"{LEASE_DURATION}s", "renewDeadline": f"{RENEW_DEADLINE}s", "retryPeriod": "400ms"}
-_RATE_LIMIT = {"qps": 25, "burst": 10}
+_RATE_LIMIT = {"qps": 60, "burst": 10}
 
 
 class Deployment:
     """Installs the chart's RBAC and CRDs, and starts scheduler processes."""
 
-    def __init__(self, cluster: ControlPlane, extender: dict[str, Any], *, fence: bool) -> None:
+    def __init__(self, cluster: ControlPlane, extender: dict[str, Any], sabotage: tuple[str, ...]) -> None:
         helm = chart.Helm(str(tools.binary("helm")), cluster.directory)
         objects = helm.render("--include-crds", "--set=volcano.enabled=true")
         objects += yaml.safe_load_all((chart.CHART / "volcano" / "crds.yaml").read_text())
@@ -36,7 +36,7 @@ class Deployment:
         self.directory = cluster.directory
         self._authority = cluster.ca_path.read_bytes()
         self._user = {"token": cluster.service_account_token(berth.NAMESPACE, berth.ACCOUNT)}
-        self._arguments = chart.container(objects)["args"] + ([] if fence else ["--no-fence"])
+        self._arguments = chart.container(objects)["args"] + [f"--no-{safeguard}" for safeguard in sabotage]
         self._config = {**chart.configuration(objects), "extenders": [extender]}
         self._config["leaderElection"].update(_ELECTION)
         self._config["profiles"][0]["plugins"] = {"preEnqueue": {"enabled": [{"name": "Raising"}]}}

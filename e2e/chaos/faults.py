@@ -9,6 +9,7 @@ from contextlib import contextmanager
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
+from e2e import devices
 from e2e.chaos import extender
 from e2e.chaos.connections import Http2
 from e2e.chaos.deployment import LEASE_DURATION, RENEW_DEADLINE
@@ -36,7 +37,7 @@ _PATIENCE = 6.0
 _TAKEOVER = 60.0
 _LATEST_WRITE = (LEASE_DURATION - RENEW_DEADLINE) / 2
 """A lease cannot protect against a write that stays in flight for longer than leaseDuration - renewDeadline."""
-_CORE_WATCHES = ("/api/v1/pods", NODES)
+_CORE_WATCHES = ("/api/v1/pods", NODES, f"/apis/{devices.API_VERSION}/resourceclaims")
 _EXTREME_REQUESTS = (
     [{"memory": "1e30000"}, {"memory": "1Gi"}],
     [{"memory": "9" * 1100}],
@@ -79,6 +80,18 @@ async def _lose_response(world: World, rng: Random, request: Request) -> None:
     request.connection.cut()
 
 
+async def _delay(world: World, rng: Random, request: Request) -> None:
+    await asyncio.sleep(rng.uniform(0, _LATEST_WRITE))
+    await world.proxy.forward(request)
+
+
+async def _overtake(world: World, rng: Random, request: Request) -> None:
+    """Change the object first, so that a write with a precondition gets a real conflict."""
+    change = {"metadata": {"annotations": {"example.com/touched": str(rng.random())}}}
+    await world.workload.patch(request.path.removesuffix("/status"), change)
+    await world.proxy.forward(request)
+
+
 async def _go_away(world: World, rng: Random, request: Request) -> None:
     request.connection.go_away(request.stream)
 
@@ -96,6 +109,18 @@ def _is_status_patch(request: Request) -> bool:
 
 def _is_pod_request(request: Request) -> bool:
     return request.path.startswith(PODS)
+
+
+def _is_claim_request(request: Request) -> bool:
+    return "/namespaces/default/resourceclaims" in request.path
+
+
+def _is_claim_write(request: Request) -> bool:
+    return request.is_write and _is_claim_request(request)
+
+
+def _is_claim_update(request: Request) -> bool:
+    return request.method in ("PUT", "PATCH") and _is_claim_request(request)
 
 
 def _is_http2_write(request: Request) -> bool:
@@ -316,6 +341,11 @@ TRANSIENTS = {
     "bind-response-lost": Kind(3, partial(_intercept, _is_bind, _lose_response, 2)),
     "request-429": Kind(3, partial(_intercept, _is_pod_request, partial(_reject, 429), 8)),
     "request-500": Kind(3, partial(_intercept, _is_pod_request, partial(_reject, 500), 8)),
+    "claim-conflict": Kind(3, partial(_intercept, _is_claim_update, _overtake, 6)),
+    "claim-delayed": Kind(2, partial(_intercept, _is_claim_write, _delay, 6)),
+    "claim-late-504": Kind(4, partial(_intercept, _is_claim_write, _land_late, 8)),
+    "claim-response-lost": Kind(3, partial(_intercept, _is_claim_write, _lose_response, 3)),
+    "claim-500": Kind(2, partial(_intercept, _is_claim_request, partial(_reject, 500), 12)),
     "goaway": Kind(3, partial(_intercept, _is_http2_write, _go_away, 6)),
     "connections-cut": Kind(1, _cut_connections),
     "watch-cut": Kind(2, _cut_watch),

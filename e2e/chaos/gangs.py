@@ -1,7 +1,8 @@
 """Gang churn that keeps two queues at their capability.
 
 Gangs compete with ordinary pods for the nodes, but can also use an overflow node and are never preempted. Only its
-queue can therefore hold a gang back, and a partial gang has no excuse.
+queue can therefore hold a gang back, and a partial gang has no excuse. The gangs of one queue need devices, of which
+there are exactly enough for the gangs that the queue admits.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ import itertools
 import time
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from e2e import devices
 from e2e.chaos.history import Gang, Queue
 from e2e.chaos.store import GROUP_ANNOTATION, OVERFLOW
 from e2e.chaos.workload import PODS, PRIORITY_CLASS, attempt
@@ -41,10 +43,11 @@ class _QueueSpec(NamedTuple):
     members: int
     cpu: int
     min_resources: bool
+    driver: str = ""
 
 
 _QUEUES = (
-    _QueueSpec("train", 6500, 5, 500, min_resources=True),
+    _QueueSpec("train", 6500, 5, 500, min_resources=True, driver="link.example.com"),
     _QueueSpec("batch", 8000, 3, 1000, min_resources=False),
 )
 
@@ -63,12 +66,15 @@ class Gangs:
         self._slots: list[tuple[_QueueSpec, str]] = []
 
     async def set_up(self) -> None:
-        """Create the overflow node and the queues."""
+        """Create the overflow node, the queues and their devices."""
         taints = [{"key": OVERFLOW, "effect": "NoSchedule"}]
         await _retry(self._api.create, node(OVERFLOW, cpu="999", memory="999Gi", pods="999", taints=taints))
         for queue in _QUEUES:
             self._history.append(Queue(time.monotonic(), queue.name, {"cpu": queue.capability}))
             await self._create("Queue", {"name": queue.name}, {"capability": {"cpu": f"{queue.capability}m"}})
+            if queue.driver:
+                admitted = queue.capability // (queue.members * queue.cpu)
+                await self._workload.add_driver(queue.driver, admitted * queue.members)
         self._slots = [(queue, await self._add(queue)) for queue in _QUEUES for _ in range(_GANGS_PER_QUEUE)]
 
     async def churn(self, stop: asyncio.Event) -> None:
@@ -104,6 +110,8 @@ class Gangs:
                 scheduler="volcano",
                 priorityClassName=PRIORITY_CLASS,
                 tolerations=[{"key": OVERFLOW}],
+                driver=queue.driver,
+                **(devices.from_template(queue.driver) if queue.driver else {}),
             )
             pod["metadata"]["annotations"] = {GROUP_ANNOTATION: name}
             await _retry(self._api.create, pod)

@@ -23,7 +23,10 @@ class Node:
 
 @dataclass(frozen=True)
 class Pod:
-    """One revision of a pod in etcd. `unschedulable` means that it has the condition PodScheduled=False."""
+    """One revision of a pod in etcd. `unschedulable` means that it has the condition PodScheduled=False.
+
+    A pod that needs a device has a `driver`, and a `claim` once the claim's name is known.
+    """
 
     time: float
     name: str
@@ -32,6 +35,27 @@ class Pod:
     unschedulable: bool = False
     deleted: bool = False
     gang: str = ""
+    driver: str = ""
+    claim: str = ""
+
+
+@dataclass(frozen=True)
+class Claim:
+    """One revision of a ResourceClaim in etcd, with devices as "driver/pool/device" and pods by name."""
+
+    time: float
+    name: str
+    devices: tuple[str, ...] = ()
+    reserved_for: tuple[str, ...] = ()
+    deleted: bool = False
+
+
+@dataclass(frozen=True)
+class Pool:
+    """The devices of a ResourceSlice in etcd. All nodes can use them, and they are never removed."""
+
+    time: float
+    devices: tuple[str, ...]
 
 
 @dataclass(frozen=True)
@@ -114,7 +138,7 @@ class Fault:
     start: float
 
 
-Record = Node | Pod | Queue | Gang | Write | Lease | Audit | Exit | Unhandled | Fault
+Record = Node | Pod | Claim | Pool | Queue | Gang | Write | Lease | Audit | Exit | Unhandled | Fault
 History = list[Record]
 
 

@@ -13,7 +13,9 @@ from typing import TYPE_CHECKING
 from scheduler.app import service
 from scheduler.app.leadership import Leadership
 from scheduler.cli.main import main
+from scheduler.devices import usage
 from scheduler.framework.interface import PreEnqueuePlugin
+from scheduler.plugins.dynamic_resources import holds
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -54,9 +56,15 @@ def _disable_fence() -> None:
     Leadership.run = run_unfenced
 
 
+def _disable_holds() -> None:
+    """Count a device as free until the watch shows its allocation."""
+    usage.HOLDS = f"not {holds.HOLDS}"
+
+
 if __name__ == "__main__":
     _shorten_watch_timers()
-    if "--no-fence" in sys.argv:
-        sys.argv.remove("--no-fence")
-        _disable_fence()
+    for flag, disable in {"--no-fence": _disable_fence, "--no-holds": _disable_holds}.items():
+        if flag in sys.argv:
+            sys.argv.remove(flag)
+            disable()
     sys.exit(main())

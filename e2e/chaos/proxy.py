@@ -105,7 +105,7 @@ class Proxy:
         accepted = request.connection.accepts(request.stream)
         rule = next((rule for rule in reversed(self.rules) if rule.matches(request)), None)
         if accepted and rule is None:
-            await (self._forward_lease(request) if request.is_lease else self._forward(request))
+            await (self._forward_lease(request) if request.is_lease else self.forward(request))
             return
         if request.is_lease:
             self.disturb_lease(request.connection.process)
@@ -116,7 +116,7 @@ class Proxy:
     async def _forward_lease(self, request: Request) -> None:
         process = request.connection.process
         slow = asyncio.get_running_loop().call_later(_SLOW_LEASE, self.disturb_lease, process)
-        body = await self._forward(request)
+        body = await self.forward(request)
         slow.cancel()
         if not body:
             self.disturb_lease(process)
@@ -126,7 +126,7 @@ class Proxy:
             self.lease = Lease(time.monotonic(), int(stored["metadata"]["resourceVersion"]), holder)
             self._history.append(self.lease)
 
-    async def _forward(self, request: Request) -> bytes:
+    async def forward(self, request: Request) -> bytes:
         """Relay a request and its response. Return the response body if the request succeeded and is not a watch."""
         try:
             async with await self._upstream(request) as response:

@@ -103,6 +103,9 @@ class Replicas:
                     pipe.close()
                     for line in _UNHANDLED.findall(pipe.log.read_text(errors="replace")):
                         self._history.append(Unhandled(time.monotonic(), name, line))
+                    # asyncio leaks a connection that it has accepted but not yet set up when the server closes.
+                    for _ in range(10):
+                        await asyncio.sleep(0.01)
 
     async def audit(self) -> Audit:
         """Read the leader's cache and queue sizes from its metrics."""

@@ -11,6 +11,7 @@ from collections import Counter
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from e2e import devices
 from e2e.chaos import checker
 from e2e.chaos.faults import DISRUPTIONS, KINDS, TRANSIENTS
 from e2e.chaos.history import Fault, save
@@ -36,19 +37,27 @@ _IDLE_ROUNDS = 10
 
 @dataclass(frozen=True, kw_only=True)
 class Plan:
-    """What to run. `recovery` is how many seconds the leader gets to pass an audit."""
+    """What to run. `recovery` is how many seconds the leader gets to pass an audit.
+
+    `sabotage` names the safeguards to switch off for a negative control: "fence" or "holds".
+    """
 
     faults: int
     seed: int
     kinds: tuple[str, ...] = tuple(KINDS)
-    fence: bool = True
+    sabotage: tuple[str, ...] = ()
     recovery: float = 120.0
 
 
 def run(plan: Plan, directory: Path) -> History:
     """Carry out the plan, stopping after the first round with a violation. Logs and history go into the directory."""
     history: History = []
-    options = Options(directory=directory, apiserver_arguments=APISERVER_ARGUMENTS, start_timeout=_START_TIMEOUT)
+    options = Options(
+        directory=directory,
+        apiserver_arguments=APISERVER_ARGUMENTS,
+        start_timeout=_START_TIMEOUT,
+        **devices.CONTROL_PLANE,
+    )
     with ControlPlane(options) as cluster:
         try:
             asyncio.run(_run(plan, cluster, history))
@@ -73,7 +82,7 @@ def draw(kinds: dict[str, Kind], plan: Plan) -> Iterator[tuple[str, random.Rando
 
 
 async def _run(plan: Plan, cluster: ControlPlane, history: History) -> None:
-    async with running(cluster, history, random.Random(plan.seed), fence=plan.fence) as world:
+    async with running(cluster, history, random.Random(plan.seed), plan.sabotage) as world:
         await eventually(lambda: world.replicas.ready() or checker.check(history), _START_TIMEOUT)
         if not world.replicas.ready():
             raise RuntimeError(f"the replicas did not become ready; their logs are in {cluster.directory}")
@@ -136,6 +145,8 @@ async def _audit(world: World, recovery: float) -> bool:
         await asyncio.sleep(1)
         audit = await world.replicas.audit()
         passed = not checker.check([*world.history, audit])
+        if checker.check(world.history):  # Waiting cannot undo this, and a premature audit would add false ones.
+            return False
         if passed or audit.time > deadline:
             break
     world.history.append(audit)

@@ -1,7 +1,7 @@
-"""Record every revision of every pod and node from etcd.
+"""Record every revision of every pod, node and claim from etcd.
 
-A watch on the API server would have a gap at each restart. A watch on etcd has none, and orders pods and nodes
-relative to each other.
+A watch on the API server would have a gap at each restart. A watch on etcd has none, and orders objects of
+different kinds relative to each other.
 """
 
 from __future__ import annotations
@@ -11,8 +11,9 @@ import json
 import time
 from typing import TYPE_CHECKING, Any
 
+from e2e import devices
 from e2e.berth import milli
-from e2e.chaos.history import Node, Pod
+from e2e.chaos.history import Claim, Node, Pod, Pool
 
 if TYPE_CHECKING:
     import aiohttp
@@ -26,7 +27,10 @@ EXTREME = "extreme"
 OVERFLOW = "overflow"
 """The node that only gangs tolerate. It is recorded as cordoned."""
 GROUP_ANNOTATION = "scheduling.k8s.io/group-name"
+DRIVER_LABEL = "example.com/driver"
+"""The label of a pod that needs a device. Its value is the driver."""
 _NODES, _PODS = b"/registry/minions/", b"/registry/pods/"
+_CLAIMS, _SLICES = b"/registry/resourceclaims/", b"/registry/resourceslices/"
 
 
 class Store:
@@ -40,7 +44,7 @@ class Store:
     async def follow(self, cluster: ControlPlane, session: aiohttp.ClientSession) -> None:
         """Watch etcd from its first revision until cancelled. Raises RuntimeError if the watch ends."""
         flags = dict(part.split("=", 1) for part in cluster.processes["etcd"].command if "=" in part)
-        first, last = (base64.b64encode(key).decode() for key in (_NODES, _PODS + b"\xff"))
+        first, last = (base64.b64encode(key).decode() for key in (_NODES, _SLICES + b"\xff"))
         watch = {"create_request": {"key": first, "range_end": last, "start_revision": 1, "prev_kv": True}}
         async with session.post(f"{flags['--listen-client-urls']}/v3/watch", json=watch) as response:
             async for line in response.content:
@@ -53,10 +57,13 @@ class Store:
 
     def _apply(self, event: dict[str, Any]) -> None:
         key = base64.b64decode(event["kv"]["key"])
-        if not key.startswith((_NODES, _PODS)):
+        if not key.startswith((_NODES, _PODS, _CLAIMS, _SLICES)):
             return
         deleted = event.get("type") == "DELETE"
         stored = json.loads(base64.b64decode(event["prev_kv" if deleted else "kv"]["value"]))
+        if key.startswith((_CLAIMS, _SLICES)):
+            self._history.append(_claim(stored, deleted) if key.startswith(_CLAIMS) else _pool(stored["spec"]))
+            return
         parse, current = (_pod, self.pods) if key.startswith(_PODS) else (_node, self.nodes)
         record = parse(stored, deleted)
         self._history.append(record)
@@ -72,7 +79,24 @@ def _pod(stored: dict[str, Any], deleted: bool) -> Pod:
     conditions = {condition["type"]: condition["status"] for condition in stored["status"].get("conditions", ())}
     unschedulable = conditions.get("PodScheduled") == "False"
     gang = stored["metadata"].get("annotations", {}).get(GROUP_ANNOTATION, "")
-    return Pod(time.monotonic(), name, requests, spec.get("nodeName", ""), unschedulable, deleted, gang)
+    device = stored["metadata"]["labels"].get(DRIVER_LABEL, ""), _claim_name(spec, stored["status"])
+    return Pod(time.monotonic(), name, requests, spec.get("nodeName", ""), unschedulable, deleted, gang, *device)
+
+
+def _claim_name(spec: dict[str, Any], status: dict[str, Any]) -> str:
+    generated = (*status.get("resourceClaimStatuses", ()), status.get("extendedResourceClaimStatus", {}))
+    entries = (*spec.get("resourceClaims", ()), *generated)
+    return next((entry["resourceClaimName"] for entry in entries if "resourceClaimName" in entry), "")
+
+
+def _claim(stored: dict[str, Any], deleted: bool) -> Claim:
+    allocated, reserved_for = tuple(devices.allocated(stored)), tuple(devices.reserved_for(stored))
+    return Claim(time.monotonic(), stored["metadata"]["name"], allocated, reserved_for, deleted)
+
+
+def _pool(spec: dict[str, Any]) -> Pool:
+    prefix = f"{spec['driver']}/{spec['pool']['name']}"
+    return Pool(time.monotonic(), tuple(f"{prefix}/{device['name']}" for device in spec["devices"]))
 
 
 def _node(stored: dict[str, Any], deleted: bool) -> Node:

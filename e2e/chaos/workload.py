@@ -1,4 +1,4 @@
-"""Pod and node churn that keeps the cluster full, so that one double booking overcommits a node."""
+"""Pod and node churn that keeps the cluster full, and its devices scarce, so that one double booking shows."""
 
 from __future__ import annotations
 
@@ -7,9 +7,9 @@ import http.client
 import itertools
 from typing import TYPE_CHECKING, Any
 
-from e2e import berth
+from e2e import berth, devices
 from e2e.chaos import extender
-from e2e.chaos.store import EXTREME, OVERFLOW
+from e2e.chaos.store import DRIVER_LABEL, EXTREME, OVERFLOW
 from e2e.controlplane.api import ApiError
 from e2e.controlplane.nodes import node
 
@@ -22,10 +22,15 @@ if TYPE_CHECKING:
 
 PODS, NODES = "/api/v1/namespaces/default/pods", "/api/v1/nodes"
 _NODE_COUNT = 24
-_POD_COUNT = 96
+_POD_COUNT = 112
 _SIZES = (("500m", "1Gi"), ("500m", "3Gi"), ("1", "1Gi"), ("1", "2Gi"), ("1500m", "2Gi"))
 PRIORITY_CLASS = "urgent"
 _TICK = 0.25
+_DRIVER, _DEVICE_RESOURCE = "gpu.example.com", "example.com/gpu"
+_DEVICE_COUNT = 8
+_DEVICE_POD_COUNT = 16
+_DEVICE_POD_FINISH_CHANCE = 0.3
+_SHARED_CLAIMS = ("shared-a", "shared-b")
 
 
 class Workload:
@@ -38,19 +43,32 @@ class Workload:
         self._numbers = itertools.count()
 
     async def set_up(self) -> None:
-        """Create the priority class and the nodes."""
+        """Create the priority class, the nodes and the devices."""
         priority = {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", "value": 1000}
         await self.create({**priority, "metadata": {"name": PRIORITY_CLASS}})
         await self.create(node(EXTREME, taints=[{"key": EXTREME, "effect": "NoSchedule"}]))
         for _ in range(_NODE_COUNT):
             await self._add_node()
+        await self.add_driver(_DRIVER, _DEVICE_COUNT, extendedResourceName=_DEVICE_RESOURCE)
+        for name in _SHARED_CLAIMS:
+            await self.create(devices.claim(name, "default", devices.request(_DRIVER)))
+
+    async def add_driver(self, driver: str, count: int, **class_spec: Any) -> None:
+        """Create devices that all nodes can use, with a class and a claim template that are named after the driver."""
+        await self.create(devices.device_class(driver, **class_spec))
+        await self.create(devices.pool(driver, "shared", count))
+        await self.create(devices.template(driver, "default", devices.request(driver)))
 
     async def churn(self, stop: asyncio.Event) -> None:
         """Replace pods and nodes until `stop` is set."""
         while not stop.is_set():
-            missing = _POD_COUNT - sum(not pod.gang for pod in self._store.pods.values())
-            await asyncio.gather(*(self._add_pod() for _ in range(missing)))
+            pods = [pod for pod in self._store.pods.values() if not pod.gang]
+            with_device = _DEVICE_POD_COUNT - sum(bool(pod.driver) for pod in pods)
+            await asyncio.gather(*(self._add_pod(device=each < with_device) for each in range(_POD_COUNT - len(pods))))
             await self.finish_pods(2)
+            using_devices = [pod.name for pod in pods if pod.driver and pod.node]
+            if using_devices and self._rng.random() < _DEVICE_POD_FINISH_CHANCE:
+                await self.delete_pod(self._rng.choice(using_devices))
             if self._rng.random() < 0.1:
                 await self._change_node()
             await asyncio.sleep(_TICK)
@@ -65,21 +83,24 @@ class Workload:
         await asyncio.gather(*(self.delete_pod(name) for name in self._store.pods if name.startswith(EXTREME)))
 
     async def add_spare_node(self) -> None:
-        """Create a node that has room for every pod."""
+        """Create a node that has room and a device for every pod."""
+        await self.create(devices.pool(_DRIVER, "spare", _POD_COUNT))
         await self.create(node("spare", cpu="999", memory="999Gi", pods="999"))
 
     def bound_pods(self) -> list[str]:
         """Return the names of the ordinary pods that have a node."""
         return [pod.name for pod in self._store.pods.values() if pod.node and pod.requests and not pod.gang]
 
-    def new_pod(self, prefix: str, *requests: dict[str, str], **spec: Any) -> dict[str, Any]:
-        """Return a pod manifest with one container for each of `requests`."""
+    def new_pod(self, prefix: str, *requests: dict[str, str], driver: str = "", **spec: Any) -> dict[str, Any]:
+        """Return a pod manifest with one container for each of `requests`. `driver` only sets its label."""
         containers = [
             {"name": f"app-{index}", "image": "app", "resources": {"requests": amounts, "limits": amounts}}
             for index, amounts in enumerate(requests)
         ]
         name = f"{prefix}-{next(self._numbers)}"
-        return berth.pod(name, "default", containers=containers, terminationGracePeriodSeconds=0, **spec)
+        pod = berth.pod(name, "default", containers=containers, terminationGracePeriodSeconds=0, **spec)
+        pod["metadata"]["labels"] |= {DRIVER_LABEL: driver} if driver else {}
+        return pod
 
     async def create(self, manifest: dict[str, Any]) -> None:
         """Create an object if the API server is up."""
@@ -93,11 +114,21 @@ class Workload:
         """Delete a pod if it exists and the API server is up."""
         await attempt(self._api.delete, f"{PODS}/{name}", grace=0)
 
-    async def _add_pod(self) -> None:
-        cpu, memory = self._rng.choice(_SIZES)
+    async def _add_pod(self, *, device: bool) -> None:
+        cpu, memory = ("0", "0") if device else self._rng.choice(_SIZES)  # Devices, not nodes, must be what is scarce.
         extended = {extender.RESOURCE: "1"} if self._rng.random() < 0.15 else {}
         priority = PRIORITY_CLASS if self._rng.random() < 0.05 else ""
-        await self.create(self.new_pod("pod", {"cpu": cpu, "memory": memory, **extended}, priorityClassName=priority))
+        requests, claims = {"cpu": cpu, "memory": memory, **extended}, {}
+        match device and self._rng.choice(("template", "template", "shared", "extended")):
+            case "template":
+                claims = devices.from_template(_DRIVER)
+            case "shared":
+                claims = devices.using(self._rng.choice(_SHARED_CLAIMS))
+            case "extended":
+                # As in kube-scheduler, DynamicResources would reject the extender's resource, which no node has.
+                requests = {"cpu": cpu, "memory": memory, _DEVICE_RESOURCE: "1"}
+        driver = _DRIVER if device else ""
+        await self.create(self.new_pod("pod", requests, driver=driver, priorityClassName=priority, **claims))
 
     async def _add_node(self) -> None:
         await self.create(node(f"node-{next(self._numbers)}", cpu="3500m", memory="8Gi", pods="5"))

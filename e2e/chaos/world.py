@@ -44,12 +44,14 @@ class World:
 
 
 @asynccontextmanager
-async def running(cluster: ControlPlane, history: History, rng: random.Random, *, fence: bool) -> AsyncIterator[World]:
+async def running(
+    cluster: ControlPlane, history: History, rng: random.Random, sabotage: tuple[str, ...]
+) -> AsyncIterator[World]:
     """Run two replicas behind the proxy and append what happens to the history."""
     extender, store = Extender(), Store(history)
     async with _session() as session, extender.serve() as extender_config, Tasks() as tasks:
         proxy = Proxy(cluster, session, history, tasks)
-        replicas = Replicas(Deployment(cluster, extender_config, fence=fence), proxy, history)
+        replicas = Replicas(Deployment(cluster, extender_config, sabotage), proxy, history)
         workload = Workload(cluster.api, store, rng)
         tasks.start(store.follow(cluster, session))
         await workload.set_up()

@@ -11,7 +11,7 @@ from signal import SIGKILL, SIGTERM
 import pytest
 
 from e2e.chaos import checker
-from e2e.chaos.history import Audit, Exit, Gang, Lease, Node, Pod, Queue, Unhandled, Write
+from e2e.chaos.history import Audit, Claim, Exit, Gang, Lease, Node, Pod, Pool, Queue, Unhandled, Write
 
 NODE = Node(0, "node", {"cpu": 4, "memory": 4, "pods": 2})
 
@@ -33,12 +33,26 @@ def gang(name, *nodes, **fields):
     return [Gang(0, name, "queue", 2), *members]
 
 
+def user(name, node="", **fields):
+    return pod(name, node, cpu=1, memory=1, driver="gpu", **{"claim": name, **fields})
+
+
+def claim(name, *reserved_for, **fields):
+    return Claim(0, name, POOL.devices, reserved_for, **fields)
+
+
+POOL = Pool(0, ("gpu/pool/0",))
+USED = [POOL, claim("p", "p"), user("p", "node")]
 QUEUE = [Node(0, "node", {"cpu": 99, "memory": 99, "pods": 99}), Queue(0, "queue", {"cpu": 3})]
 FULL_QUEUE = [*QUEUE, *gang("g", "node", "node")]
 INTERLEAVED = [*gang("g", "node", ""), *gang("h", "", ""), *gang("h", "node", "node")]
 START = [NODE, Lease(0, 1, "a"), pod("first"), write("a"), pod("first", "node")]
 
 CORRECT = {
+    "device reused": [*USED, user("p", "node", deleted=True), Claim(0, "p"), claim("q", "q"), user("q", "node")],
+    "device of a deleted claim reused": [claim("p"), claim("p", deleted=True), claim("q")],
+    "claim shared": [*QUEUE, *USED, claim("p", "p", "q"), user("q", "node", claim="p")],
+    "no free device": [POOL, Pool(0, ("other/pool/0",)), claim("p"), user("q"), audit(pending=1)],
     "gang completed late": [*QUEUE, *gang("g", "node", ""), *gang("g", "node", "node"), audit(pods=3)],
     "gang waits for its queue": [*FULL_QUEUE, *gang("h", "", ""), audit(pods=3)],
     "gang waits for a member": [*QUEUE, *gang("g", ""), audit()],
@@ -54,6 +68,13 @@ CORRECT = {
     "signals": [Exit(0, "a", 0, SIGTERM), Exit(0, "b", -SIGKILL, SIGKILL)],
 }
 FAULTY = {
+    "two claims for a moment": (checker.DOUBLE_ALLOCATION, [*USED, claim("q"), Claim(0, "q")]),
+    "bound before its allocation": (checker.MISSING_DEVICE, [Claim(0, "p"), user("p", "node"), claim("p", "p")]),
+    "bound without a claim": (checker.MISSING_DEVICE, [user("p", "node", claim="")]),
+    "reservation removed": (checker.MISSING_DEVICE, [*USED, claim("p")]),
+    "claim deleted": (checker.MISSING_DEVICE, [*USED, claim("p", "p", deleted=True)]),
+    "free device but pending": (checker.LOST_POD, [POOL, user("p"), audit(pending=1)]),
+    "allocated but pending": (checker.LOST_POD, [POOL, claim("p"), user("p"), audit(pending=1)]),
     "half a gang": (checker.PARTIAL_GANG, [*QUEUE, *gang("g", "node", ""), audit(pods=2)]),
     "half a gang in a full queue": (checker.PARTIAL_GANG, [*FULL_QUEUE, *gang("h", "node", ""), audit(pods=4)]),
     "new work first": (checker.OVERTAKEN_GANG, [*QUEUE, *INTERLEAVED]),
