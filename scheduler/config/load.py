@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 from msgspec.structs import replace
 
@@ -30,6 +30,11 @@ if TYPE_CHECKING:
     from scheduler.config.features import FeatureGates
 
 _TYPE_FIELDS = frozenset({"apiVersion", "kind"})
+
+UNSUPPORTED_PLUGINS: Final = frozenset(
+    {"CrossNodePreemption", "LowRiskOverCommitment", "NetworkOverhead", "Peaks", "SySched", "TopologicalSort"}
+)
+"""The plugins of kubernetes-sigs/scheduler-plugins that Berth does not have."""
 
 
 def load_config(
@@ -101,7 +106,9 @@ def _plugin_name_errors(profiles: Collection[Profile], known: Collection[str]) -
     errors: list[FieldError] = []
 
     def check(path: str, name: str, *, may_be_removed: bool = False) -> None:
-        if name not in known and not (may_be_removed and name in REMOVED_PLUGINS):
+        if name not in known and name in UNSUPPORTED_PLUGINS:
+            errors.append(invalid(path, name, f'plugin "{name}" of scheduler-plugins is not supported'))
+        elif name not in known and not (may_be_removed and name in REMOVED_PLUGINS):
             hint = closest(name, known)
             errors.append(invalid(path, name, f'plugin "{name}" does not exist{hint and f", {hint}"}'))
 

@@ -21,12 +21,14 @@ class Registration(ArgsProvider):
     """A plugin factory that also tells the configuration loader the type of the plugin's arguments.
 
     `factory` and `args` are objects, or "module:attribute" references that are imported once a profile enables the
-    plugin. With `args`, the factory receives a defaulted and validated instance of that type.
+    plugin. With `args`, the factory receives a defaulted and validated instance of that type. An installed plugin
+    may take the name of an in-tree one that is `replaceable`.
     """
 
     name: str
     factory: Factory | str
     args: type[PluginArgs] | str | None = None
+    replaceable: bool = False
 
     def args_type(self) -> type[PluginArgs] | None:
         """Return the type of the arguments, if any. Raises ValueError if it cannot be imported or used."""

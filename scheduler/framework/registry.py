@@ -33,7 +33,7 @@ def discover(in_tree: Mapping[str, Factory], found: Iterable[EntryPoint] | None 
     factories = dict(in_tree)
     sources: dict[str, EntryPoint] = {}
     for entry in entry_points(group=GROUP) if found is None else found:
-        if entry.name in in_tree:
+        if entry.name in in_tree and not getattr(in_tree[entry.name], "replaceable", False):
             raise ValueError(f'{_origin(entry)}: plugin "{entry.name}" has the name of one of Berth\'s own; rename it')
         other = sources.get(entry.name)
         if other is not None and (other.value, _package(other)) != (entry.value, _package(entry)):

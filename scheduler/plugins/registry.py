@@ -2,6 +2,7 @@
 
 Entries are references, so a plugin is imported only when enabled and may live in any layer. A plugin names the type of
 its arguments with `args="module:Type"`. kube-scheduler's own types are part of its configuration API, in `config/args`.
+A name that release 0.1.0 left free is `replaceable`, because somebody's installed plugin may have it.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ from scheduler.framework.registration import Registration
 def _contrib(name: str, module: str, *, has_args: bool = True) -> Registration:
     """Register a plugin of scheduler-plugins. Its module has a class of that name, and one for its arguments."""
     path = f"scheduler.contrib.{module}:{name}"
-    return Registration(name, path, args=f"{path}Args" if has_args else None)
+    return Registration(name, path, args=f"{path}Args" if has_args else None, replaceable=True)
 
 
 _REGISTRATIONS: Final = (
@@ -43,10 +44,11 @@ _REGISTRATIONS: Final = (
         "NodeOrder",
         "scheduler.volcano.nodes.score_plugin:NodeOrder",
         args="scheduler.volcano.nodes.scorer:NodeOrderArgs",
+        replaceable=True,
     ),
-    Registration("GangScheduling", "scheduler.plugins.gang_scheduling:make"),
-    Registration("TopologyPlacementGenerator", "scheduler.plugins.topology_placement:make"),
-    Registration("PodGroupPodsCount", "scheduler.plugins.pod_group_pods_count:make"),
+    Registration("GangScheduling", "scheduler.plugins.gang_scheduling:make", replaceable=True),
+    Registration("TopologyPlacementGenerator", "scheduler.plugins.topology_placement:make", replaceable=True),
+    Registration("PodGroupPodsCount", "scheduler.plugins.pod_group_pods_count:make", replaceable=True),
     _contrib("Coscheduling", "coscheduling"),
     _contrib("CapacityScheduling", "capacity_scheduling", has_args=False),
     _contrib("PreemptionToleration", "preemption_toleration"),
