@@ -18,7 +18,7 @@ from scheduler.framework.results import PostFilterResult as PostFilterResult
 from scheduler.framework.results import Scores as Scores
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Hashable, Sequence
+    from collections.abc import Callable, Hashable, Iterable, Sequence
     from collections.abc import Set as AbstractSet
 
     from scheduler.api.kinds import Kind, Permission
@@ -54,6 +54,19 @@ class Plugin(abc.ABC):
         Called before any extension point. `former` still finishes the pods that it reserved or made wait. A plugin with
         unchanged arguments is not replaced.
         """
+
+    def copy_history(self, original: Plugin) -> None:  # noqa: B027
+        """Read from `original` what the cluster state does not hold, such as reservations. Do not modify it.
+
+        `--self-check` calls this on the instance that it builds to repeat a decision.
+        """
+
+    def begin_simulation(self) -> None:  # noqa: B027
+        """Prepare for a simulation, in which no kubelet or controller updates objects. Called before the first pod."""
+
+    def simulation_notes(self) -> Iterable[str]:
+        """Return what the finished simulation did not model. Each text becomes a finding."""
+        return ()
 
 
 class PreEnqueuePlugin(Plugin):

@@ -19,6 +19,7 @@ from scheduler.simulate.admission import admitted
 from scheduler.simulate.decisions import ERROR, UNSCHEDULABLE, Decisions, PodDecision, gated_pods, unlogged
 from scheduler.simulate.devices.problems import claim_findings
 from scheduler.simulate.devices.stand_in import DeviceStandIn
+from scheduler.simulate.findings import Finding, FindingKind
 from scheduler.simulate.pending import with_reasons
 from scheduler.simulate.rollout.budgets import blocked_drains
 from scheduler.simulate.rollout.mirror import JournaledCluster
@@ -37,7 +38,6 @@ if TYPE_CHECKING:
     from scheduler.cycle.scheduler import DecisionHook, Scheduler
     from scheduler.framework.handle import Factory
     from scheduler.queue.entry import QueuedPod
-    from scheduler.simulate.findings import Finding
     from scheduler.simulate.group_report import GroupReport
 
 _BEGIN: Final = 1_767_225_600.0
@@ -123,6 +123,9 @@ class Simulation:
             clock=self._clock,
             hostname="simulation",
         )
+        self._plugins = [plugin for each in self.scheduler.profiles.values() for plugin in each.plugins.values()]
+        for plugin in self._plugins:
+            plugin.begin_simulation()
         self._profile = next(iter(self.scheduler.profiles)) if takes_all else None
         for item in map(self.adopted, admitted(objects)):
             is_ours = isinstance(item, Pod) and item.spec.scheduler_name in self.scheduler.profiles
@@ -161,6 +164,8 @@ class Simulation:
                     extender.close()
         self.findings = [*self._held.findings(), *(rollouts.findings() if rollouts else ())]
         self.findings += self._device_findings()
+        notes = dict.fromkeys((plugin.name, note) for plugin in self._plugins for note in plugin.simulation_notes())
+        self.findings += [Finding(FindingKind.NOT_SIMULATED, name, note) for name, note in notes]
         if self._world.evicted:
             self.findings += blocked_drains(self._world, self.cluster.list(PODS))
         last = self._decisions.last

@@ -106,7 +106,13 @@ class Profile:
 
         Plugins are recreated if possible, since they may refer to their original state.
         """
-        return self.remake(state) if self.remake is not None else self.aside()
+        if self.remake is None:
+            return self.aside()
+        fresh = self.remake(state)
+        for name, plugin in fresh.plugins.items():
+            if plugin is not self.plugins[name]:
+                plugin.copy_history(self.plugins[name])
+        return fresh
 
     def aside(self) -> Profile:
         """Return a copy with the same plugins and separate, empty caches."""
