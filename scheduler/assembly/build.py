@@ -19,6 +19,7 @@ from scheduler.config.errors import ConfigError, invalid
 from scheduler.cycle.handlers import EventHandlers
 from scheduler.cycle.scheduler import Scheduler
 from scheduler.framework.handle import Handle
+from scheduler.framework.pod_index import PodIndex
 from scheduler.framework.waiting import WaitingPods
 from scheduler.metrics.scheduler_metrics import SchedulerMetrics
 from scheduler.queue.queue import SchedulingQueue
@@ -71,6 +72,15 @@ def assemble(
         names = (key.partition("/") for key in keys)
         queue.activate((namespace, name) for namespace, _, name in names)
 
+    def reorder(keys: list[str]) -> None:
+        for key in keys:
+            namespace, _, name = key.partition("/")
+            if (entry := queue.get(namespace, name)) is not None:
+                nominated = state.nominations.node_of(entry.pod.uid)  # may be newer than the pod's status
+                queue.update(entry.pod, entry.pod, ())
+                state.nominations.add(entry.pod, nominated)
+
+    pod_index = PodIndex()
     host = hostname or socket.gethostname()
     names = [profile.scheduler_name for profile in config.profiles]
     if volcano is not None:
@@ -96,6 +106,9 @@ def assemble(
         waiting=waiting,
         random=random_source,
         writer=ObjectWriter(lambda request: writer.send(request)),
+        pod_index=pod_index,
+        reorder=reorder,
+        clock=clock,
     )
     profiles = build_profiles(config, registry, handle, source=source)
     queue = SchedulingQueue(
@@ -127,6 +140,7 @@ def assemble(
         nominating=gates.enabled("NominatedNodeNameForExpectation"),
     )
     scheduler.handle = handle
+    pod_index.known = lambda: [*state.pods, *scheduler.unscheduled]  # An assumed pod's later record has no node.
     if volcano is not None:
         from scheduler.volcano.runner import VolcanoRunner  # imported only when enabled
 
@@ -147,6 +161,8 @@ def connect(scheduler: Scheduler, source: Source, handlers: EventHandlers | None
     # Pods come last, so that a source that delivers lists in order delivers the nodes before the first pod.
     selection = kinds.UNFINISHED_PODS if scheduler.groups is None else None  # Finished members count in a gang.
     pods = source.informer(kinds.PODS, selection=selection, keep=KeepPolicy.INDEX)
+    if scheduler.handle is not None:  # first, so that a new pod is queued as a member of its group
+        pods.add_handler(deferring(scheduler.handle.pod_index.on_pod))
     pods.add_handler(deferring(handlers.pod))
     for extender in scheduler.extenders:
         extender.read_from(source)

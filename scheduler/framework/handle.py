@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import random
+import time
+import weakref
 from collections.abc import Callable, Coroutine, Mapping
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 import msgspec
 
 from scheduler.client.objectwriter import ObjectWriter
+from scheduler.framework.pod_index import PodIndex
 from scheduler.framework.waiting import WaitingPods
 from scheduler.framework.watched import Declarations, Watched
 from scheduler.metrics.scheduler_metrics import SchedulerMetrics
@@ -120,6 +123,14 @@ class Handle(msgspec.Struct, frozen=True):
     """Reads and writes single objects of any kind."""
     declarations: Declarations = msgspec.field(default_factory=Declarations)
     """Lets components that are not plugins watch kinds."""
+    pod_index: PodIndex = msgspec.field(default_factory=PodIndex)
+    """Follows the pods that have a label, including pending ones."""
+    reorder: Callable[[list[str]], None] = lambda _keys: None
+    """Recomputes the QueueSort keys of queued pods ("namespace/name")."""
+    clock: Callable[[], float] = time.time
+    """The queue's clock, in seconds since the epoch. It is virtual in a simulation."""
+    shared: weakref.WeakValueDictionary[str, Any] = msgspec.field(default_factory=weakref.WeakValueDictionary)
+    """By plugin name, state that all instances of the plugin share. An entry lasts while one of them holds it."""
 
     def watched(self, kind: Kind[T]) -> Watched[T]:
         """Return the cached objects of a kind in the plugin's `watches`."""

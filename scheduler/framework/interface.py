@@ -88,6 +88,9 @@ class PreEnqueuePlugin(Plugin):
 class QueueSortPlugin(Plugin):
     """Orders the active queue; all profiles share one."""
 
+    by_first_attempt: ClassVar[bool] = False
+    """Whether `enqueued` is instead when the pod first became active, so that a retried pod keeps its place."""
+
     @abc.abstractmethod
     def sort_key(self, pod: PodInfo, enqueued: float) -> Any:
         """Return the pod's sort key; smaller is first. `enqueued` is when it last entered the queue, in seconds."""
@@ -262,6 +265,11 @@ class PermitPlugin(Plugin):
     @abc.abstractmethod
     def permit(self, cycle: Cycle, node: str) -> tuple[Status | None, float]:
         """Return (status, timeout in seconds). The status is None, a rejection, or Wait for at most 15 minutes."""
+
+    def describe_wait(self, pod: PodInfo) -> str:
+        """Return why a pending pod that fits on a node would not be allowed yet, or "". It follows "fits, but"."""
+        del pod
+        return ""
 
 
 class PreBindPlugin(Plugin):

@@ -12,9 +12,18 @@ if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
 
     from scheduler.cache.pods import PodInfo
+    from scheduler.framework.cycle import Cycle
 
 LONGEST_WAIT: Final = 15 * 60.0
 """The maximum Permit timeout, in seconds."""
+
+KEEP_NODE: Final = "berth.dev/keep-node"
+"""The key in `Cycle.data` that `keep_node` sets."""
+
+
+def keep_node(cycle: Cycle) -> None:
+    """From Unreserve, nominate a pod whose binding failed to its node, so that no pod of equal priority takes it."""
+    cycle.data[KEEP_NODE] = True
 
 
 class WaitingPod:
@@ -30,6 +39,11 @@ class WaitingPod:
     def pending_plugins(self) -> list[str]:
         """The plugins that have not allowed the pod yet."""
         return list(self._timers)
+
+    @property
+    def rejected(self) -> bool:
+        """Whether the pod was rejected or timed out. It still holds its node until Unreserve has run."""
+        return self._result.done() and self._result.result() is not None
 
     def allow(self, plugin: str) -> None:
         """Record a plugin's approval. The last approval releases the pod."""
