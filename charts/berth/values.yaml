@@ -51,6 +51,11 @@ volcano:
   operator: auto
   # -- Create the PodGroup and Queue CRDs if the cluster lacks them. Helm never changes or deletes them afterwards.
   installCRDs: true
+schedulerPlugins:
+  # -- Plugins of scheduler-plugins that only a SchedulerProfile enables. They get their permissions and CRDs, like those in profiles.
+  extra: []
+  # -- Create the PodGroup and ElasticQuota CRDs if an enabled plugin needs one and the cluster lacks them. Helm never changes or deletes them afterwards.
+  installCRDs: true
 # -- Feature gates, by name.
 featureGates: {}
 # -- Further flags of `berth run`, without the leading dashes: value.

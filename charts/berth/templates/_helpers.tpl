@@ -102,6 +102,11 @@ leaderElection:
 {{- $profiles := list }}
 {{- range (include "berth.profiles" . | fromJson).profiles }}
 {{- $sort := dig "plugins" "queueSort" dict . }}
+{{- range dig "plugins" "multiPoint" "enabled" list . }}
+{{- if has .name (list "Coscheduling" "QOSSort") }}
+{{- $sort = merge (dict "multiPoint" .name) $sort }}
+{{- end }}
+{{- end }}
 {{- $profiles = append $profiles (dict "schedulerName" .schedulerName "queueSort" $sort) }}
 {{- end }}
 {{- $config := omit (include "berth.config" . | fromYaml) "profiles" "percentageOfNodesToScore" }}
@@ -115,6 +120,40 @@ leaderElection:
 {{- $_ := set $values $key $value }}
 {{- end }}
 {{- toJson $values }}
+{{- end }}
+
+{{/* A JSON object that maps to true each plugin that a profile enables or schedulerPlugins.extra lists. */}}
+{{- define "berth.enabledPlugins" -}}
+{{- $names := dict }}
+{{- range dig "schedulerPlugins" "extra" list .Values.AsMap }}
+{{- $_ := set $names . true }}
+{{- end }}
+{{- range (include "berth.profiles" . | fromJson).profiles }}
+{{- range .plugins }}
+{{- range (default dict .).enabled }}
+{{- $_ := set $names (toString .name) true }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- toJson $names }}
+{{- end }}
+
+{{/*
+Takes the text of a file of CRDs, and renders those that the cluster is known to lack. Without a connection (helm template)
+every lookup is empty, so nothing is rendered. Hooks are not part of the release: no upgrade, rollback or uninstall changes or
+deletes these CRDs.
+*/}}
+{{- define "berth.missingCRDs" -}}
+{{- if lookup "v1" "Namespace" "" "kube-system" }}
+{{- range splitList "\n---" . }}
+{{- $crd := fromYaml . }}
+{{- if not (lookup $crd.apiVersion $crd.kind "" $crd.metadata.name) }}
+{{- $_ := set $crd.metadata "annotations" (merge (dict "helm.sh/hook" "pre-install,pre-upgrade") (default dict $crd.metadata.annotations)) }}
+---
+{{ toYaml $crd }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- end }}
 
 {{/* PromQL for "this counter rose within 15 minutes". increase() alone misses a series that is above 0 when first scraped. */}}

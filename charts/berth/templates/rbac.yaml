@@ -70,6 +70,39 @@ rules:
     resources: [pods]
     verbs: [delete]
   {{- end }}
+  {{- if (default dict .Values.featureGates).GenericWorkload }}
+  # Gangs.
+  - apiGroups: [scheduling.k8s.io]
+    resources: [podgroups]
+    verbs: [get, list, watch]
+  - apiGroups: [scheduling.k8s.io]
+    resources: [podgroups/status]
+    verbs: [patch]
+  {{- end }}
+  {{- $plugins := include "berth.enabledPlugins" . | fromJson }}
+  {{- range $plugin, $resource := dict "Coscheduling" "podgroups" "CapacityScheduling" "elasticquotas" }}
+  {{- if hasKey $plugins $plugin }}
+  # {{ $plugin }}, and the operator that maintains the status of its objects.
+  - apiGroups: [scheduling.x-k8s.io]
+    resources: [{{ $resource }}]
+    verbs: [get, list, watch]
+  - apiGroups: [scheduling.x-k8s.io]
+    resources: [{{ $resource }}/status]
+    verbs: [patch]
+  {{- end }}
+  {{- end }}
+  {{- if or $plugins.TargetLoadPacking $plugins.LoadVariationRiskBalancing }}
+  # The measured load of nodes.
+  - apiGroups: [metrics.k8s.io]
+    resources: [nodes]
+    verbs: [list]
+  {{- end }}
+  {{- if $plugins.NodeResourceTopologyMatch }}
+  # The NUMA zones of nodes.
+  - apiGroups: [topology.node.k8s.io]
+    resources: [noderesourcetopologies]
+    verbs: [get, list, watch]
+  {{- end }}
   {{- $volcano := include "berth.volcano" . | fromJson }}
   {{- if $volcano.enabled }}
   # The Volcano profile. PodGroups have no status subresource.
