@@ -7,7 +7,7 @@ import socket
 import time
 from typing import TYPE_CHECKING
 
-from scheduler.assembly.declarations import STANDARD
+from scheduler.assembly.declarations import STANDARD, polls_of
 from scheduler.assembly.profiles import build_profiles
 from scheduler.assembly.watches import Watches
 from scheduler.cache.state import ClusterState
@@ -28,6 +28,9 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
     from scheduler.client.interface import Source, Writer
+    from scheduler.client.polling import Polls
+    from scheduler.client.supervise import Supervisor
+    from scheduler.client.transport.session import Session
     from scheduler.config.features import FeatureGates
     from scheduler.config.types import KubeSchedulerConfiguration
     from scheduler.config.volcano.types import VolcanoConf
@@ -146,6 +149,20 @@ def assemble(
 
         scheduler.groups = VolcanoRunner(scheduler, volcano, volcano_name, volcano_clock)
     return scheduler
+
+
+def start_polls(scheduler: Scheduler, session: Session, supervisor: Supervisor) -> Polls:
+    """Start fetching the plugins' feeds. Call it before `connect`, which otherwise watches their stand-ins."""
+    assert scheduler.handle is not None
+    polls = scheduler.handle.polls
+    polls.start(
+        session,
+        supervisor,
+        scheduler.metrics,
+        active=lambda: polls_of(scheduler.profiles.values()),
+        between_attempts=scheduler.lock.call,
+    )
+    return polls
 
 
 def connect(scheduler: Scheduler, source: Source, handlers: EventHandlers | None = None) -> EventHandlers:

@@ -7,6 +7,7 @@ from itertools import chain
 from typing import TYPE_CHECKING, Any, Final
 
 from scheduler.api.kinds import Kind, Permission, built_in
+from scheduler.client.polling import Poll
 from scheduler.framework.interface import FilterPlugin, ScorePlugin
 
 if TYPE_CHECKING:
@@ -26,7 +27,7 @@ STANDARD: Final = (
 
 def prepare(plugin: Plugin) -> None:
     """Validate a plugin's declarations, and make changes of its kinds invalidate its results. Raises ValueError."""
-    for field, type_ in (("watches", Kind), ("writes", Permission)):
+    for field, type_ in (("watches", Kind), ("writes", Permission), ("polls", Poll)):
         value = getattr(plugin, field)
         if not isinstance(value, tuple | list) or not all(isinstance(item, type_) for item in value):
             raise ValueError(f"`{field}` must be a tuple of {type_.__name__}")
@@ -44,7 +45,11 @@ def prepare(plugin: Plugin) -> None:
 
 
 def watches_of(plugin: Plugin) -> Sequence[Kind[Any]]:
-    """Return the kinds to watch for a plugin."""
+    """Return the kinds to watch for a plugin. In a simulation, they include those that replace its feeds."""
+    return (*_declared(plugin), *(kind for poll in plugin.polls if not poll.live for kind in poll.feed.inputs))
+
+
+def _declared(plugin: Plugin) -> Sequence[Kind[Any]]:
     return STANDARD if plugin.out_of_tree and not plugin.watches else plugin.watches
 
 
@@ -53,14 +58,21 @@ def watched_kinds(profiles: Iterable[Profile]) -> list[Kind[Any]]:
     return [kind for profile in profiles for plugin in profile.plugins.values() for kind in watches_of(plugin)]
 
 
+def polls_of(profiles: Iterable[Profile]) -> list[Poll[Any]]:
+    """Return the polls of all enabled plugins."""
+    return [poll for profile in profiles for plugin in profile.plugins.values() for poll in plugin.polls]
+
+
 def rbac_rules(
     profiles: Iterable[Profile], watches: Iterable[Kind[Any]] = (), writes: Iterable[Permission] = ()
 ) -> list[dict[str, list[str]]]:
     """Return the ClusterRole rules for the declarations of all enabled plugins, and for `watches` and `writes`."""
     verbs: dict[tuple[str, str], set[str]] = defaultdict(set)
     plugins = [plugin for profile in profiles for plugin in profile.plugins.values()]
-    for kind in chain(watches, *map(watches_of, plugins)):
+    for kind in chain(watches, *map(_declared, plugins)):
         verbs[kind.resource.group, kind.resource.plural].update(("get", "list", "watch"))
+    for kind in (kind for plugin in plugins for poll in plugin.polls for kind in poll.feed.lists):
+        verbs[kind.resource.group, kind.resource.plural].add("list")
     for permission in chain(writes, *(plugin.writes for plugin in plugins)):
         verbs[permission.group, permission.resource].update(permission.verbs)
     return [

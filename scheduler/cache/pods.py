@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 import weakref
 from functools import lru_cache
 from typing import TYPE_CHECKING, Final
@@ -19,7 +20,7 @@ from scheduler.api.objects import ObjectReference
 from scheduler.api.times import parse_time
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
+    from collections.abc import Callable, Iterator, Sequence
     from collections.abc import Set as AbstractSet
 
     from scheduler.api.objects import Pod, PodCondition
@@ -45,6 +46,7 @@ class PodInfo(msgspec.Struct, gc=False, eq=False, kw_only=True):
     nominated_node_name: str = ""
     scheduler_name: str = ""
     priority: int = 0
+    priority_class_name: str = ""
     preemption_policy: str | None = None
     created: float = 0.0
     start_time: float | None = None
@@ -119,6 +121,7 @@ def pod_info(pod: Pod, shapes: ShapeTable) -> PodInfo:
         nominated_node_name=status.nominated_node_name,
         scheduler_name=spec.scheduler_name,
         priority=pod_priority(pod),
+        priority_class_name=sys.intern(spec.priority_class_name),
         preemption_policy=spec.preemption_policy,
         created=parse_time(meta.creation_timestamp) if meta.creation_timestamp else 0.0,
         start_time=parse_time(status.start_time) if status.start_time else None,
@@ -143,13 +146,14 @@ class PodTable:
     and an addition.
     """
 
-    __slots__ = ("_by_node", "_by_uid", "_followers", "_places")
+    __slots__ = ("_by_node", "_by_uid", "_followers", "_places", "_subscribers")
 
     def __init__(self) -> None:
         self._by_uid: dict[str, PodInfo] = {}
         self._by_node: dict[str, list[PodInfo]] = {}
         self._places: dict[str, int] = {}
         self._followers: list[weakref.ref[set[str]]] = []
+        self._subscribers: list[weakref.WeakMethod[Callable[[PodInfo, int], None]]] = []
 
     def __len__(self) -> int:
         return len(self._by_uid)
@@ -177,6 +181,8 @@ class PodTable:
         on_node.append(pod)
         if self._followers:
             self._touch(pod.node_name)
+        if self._subscribers:
+            self._notify(pod, 1)
 
     def remove(self, pod: PodInfo) -> None:
         """Forget a pod that was added."""
@@ -191,6 +197,22 @@ class PodTable:
             del self._by_node[pod.node_name]
         if self._followers:
             self._touch(pod.node_name)
+        if self._subscribers:
+            self._notify(pod, -1)
+
+    def subscribe(self, method: Callable[[PodInfo, int], None]) -> None:
+        """Call a bound method with (pod, 1) for each present or added pod, and with (pod, -1) for each removed one.
+
+        That includes assumed pods and trials. The subscription ends with the method's instance. It must not raise.
+        """
+        for pod in self:
+            method(pod, 1)
+        self._subscribers.append(weakref.WeakMethod(method, self._subscribers.remove))
+
+    def _notify(self, pod: PodInfo, sign: int) -> None:
+        for subscriber in tuple(self._subscribers):
+            if (method := subscriber()) is not None:
+                method(pod, sign)
 
     def follow(self) -> set[str]:
         """Return a set that collects the names of nodes whose pods or pod order change.

@@ -12,6 +12,7 @@ from msgspec import ValidationError, convert, inspect, structs
 from scheduler.api.objects import Int32, Int64
 from scheduler.config.duration import Duration
 from scheduler.config.errors import FieldError, child, invalid, not_supported, plain, required, unknown_field
+from scheduler.config.secret import REDACTED
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -57,8 +58,15 @@ def _decode(
 
 
 def _refuse(value: Any, expected: str, path: str, errors: list[FieldError]) -> Any:
-    errors.append(invalid(path, value, f"cannot unmarshal {_kind_of(value)} into {expected}"))
+    errors.append(invalid(path, _redacted(value), f"cannot unmarshal {_kind_of(value)} into {expected}"))
     return _ABSENT
+
+
+def _redacted(value: Any) -> Any:
+    """Return a value for an error message, without the tokens in it."""
+    if isinstance(value, dict):
+        return {key: REDACTED if key == "token" else _redacted(item) for key, item in value.items()}
+    return list(map(_redacted, value)) if isinstance(value, list) else value
 
 
 def _kind_of(value: Any) -> str:

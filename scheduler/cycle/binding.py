@@ -33,7 +33,7 @@ from scheduler.framework.runtime.binding import (
 from scheduler.framework.runtime.reserve_permit import run_permit, run_reserve, run_unreserve
 from scheduler.framework.status import SKIP, Code, error
 from scheduler.framework.trace import WAIT_ON_PERMIT
-from scheduler.framework.waiting import WaitingPod
+from scheduler.framework.waiting import KEEP_NODE, WaitingPod
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Sequence
@@ -370,6 +370,8 @@ class BindingCycle:
             return
         placed = attempt.placed
         freed = self.unreserve(attempt.profile, attempt.cycle, placed.uid, attempt.node)
+        if KEEP_NODE in attempt.cycle.data:
+            failure = msgspec.structs.replace(failure, nominated_node=attempt.node)
 
         def notify_queue() -> None:
             if freed:

@@ -76,7 +76,8 @@ class Evaluator:
         """
         evaluation = self.evaluate(pod, profile)
         result = evaluation.decision.summary.result
-        if result == SCHEDULED or self._scheduler.state.pods.get(pod.uid) is not None:
+        may_wait = bool((profile or self.profile_for(pod)).permit)
+        if (result == SCHEDULED and not may_wait) or self._scheduler.state.pods.get(pod.uid) is not None:
             return evaluation
         if count_constraints(pod) > MAX_CONSTRAINTS:
             note = f"no suggestions are computed for a pod with more than {MAX_CONSTRAINTS} constraints"

@@ -108,6 +108,7 @@ def _fresh(explanation: PodExplanation, evaluation: Evaluation, asked: Sequence[
     if recorded is not None:
         parts.append(Styled(_changed(recorded, fresh)))
     if fresh.summary.result == _FOUND:
+        parts += why_not_parts(evaluation.why_not) if evaluation.why_not is not None else ()
         parts += placement(fresh, comparisons(fresh, asked), asked=asked)
     elif evaluation.why_not is not None:
         parts += why_not_parts(evaluation.why_not)

@@ -8,6 +8,9 @@ from scheduler.framework.explain.explainers import explainer_of
 from scheduler.framework.explain.interface import PreemptionExplainer
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from scheduler.cache.pods import PodInfo
     from scheduler.framework.cycle import Cycle
     from scheduler.framework.explain.preemption_views import Preemption
     from scheduler.framework.runtime.profile import Profile
@@ -22,3 +25,11 @@ def preemption(profile: Profile, cycle: Cycle) -> Preemption | None:
         if isinstance(explainer := explainer_of(plugin), PreemptionExplainer):
             return explainer.dry_run(profile, cycle)
     return None
+
+
+def priority_needed(profile: Profile, cycle: Cycle, victims: Sequence[PodInfo]) -> int | None:
+    """Return a priority with which the pod may evict these pods, or None if there is none."""
+    for plugin in profile.post_filter:
+        if isinstance(explainer := explainer_of(plugin), PreemptionExplainer):
+            return explainer.priority_needed(profile, cycle, victims)
+    return max(victim.priority for victim in victims) + 1 if profile.post_filter else None

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 import msgspec
 
 from scheduler.client.objectwriter import ObjectWriter
+from scheduler.client.polling import Polls
 from scheduler.framework.pod_index import PodIndex
 from scheduler.framework.waiting import WaitingPods
 from scheduler.framework.watched import Declarations, Watched
@@ -131,6 +132,8 @@ class Handle(msgspec.Struct, frozen=True):
     """The queue's clock, in seconds since the epoch. It is virtual in a simulation."""
     shared: weakref.WeakValueDictionary[str, Any] = msgspec.field(default_factory=weakref.WeakValueDictionary)
     """By plugin name, state that all instances of the plugin share. An entry lasts while one of them holds it."""
+    polls: Polls = msgspec.field(default_factory=Polls)
+    """Fetches data in the background. Put `polls.of(feed)` in the plugin's `polls`."""
 
     def watched(self, kind: Kind[T]) -> Watched[T]:
         """Return the cached objects of a kind in the plugin's `watches`."""

@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from scheduler.api.kinds import Kind, Permission
     from scheduler.cache.nodes import NodeView
     from scheduler.cache.pods import PodInfo
+    from scheduler.client.polling import Poll
     from scheduler.framework.cycle import Cycle
     from scheduler.framework.events import EventHint
     from scheduler.framework.status import Status
@@ -39,6 +40,9 @@ class Plugin(abc.ABC):
 
     writes: Sequence[Permission] = ()
     """The RBAC permissions that its writes need, from `Kind.allow`."""
+
+    polls: Sequence[Poll[Any]] = ()
+    """The data that is fetched for the plugin while it is enabled, from `handle.polls.of`."""
 
     out_of_tree: bool = False
     """Set by the runtime on plugins that are not part of Berth. See `runtime.boundary`."""

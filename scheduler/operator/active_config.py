@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 from msgspec.structs import replace
 
-from scheduler.assembly.declarations import watched_kinds
+from scheduler.assembly.declarations import polls_of, watched_kinds
 from scheduler.assembly.profiles import build_profiles
 from scheduler.cache.state import ClusterState
 from scheduler.client.memory import MemoryCluster, MemoryWriter
@@ -109,9 +109,10 @@ class ActiveConfiguration:
         It has its own plugin instances, whose writes are discarded. Raises ConfigError like `check`.
         """
         config = self._with(given)
-        handle = Handle(self._handle.state, MemoryWriter(MemoryCluster()), self._gates.enabled)
+        handle = Handle(self._handle.state, MemoryWriter(MemoryCluster()), self._gates.enabled, polls=self._handle.polls)
         profile = self._build(config, handle, "")[given["schedulerName"]]
         self._handle.declarations.watch(profile, watched_kinds([profile]))
+        self._handle.polls.keep(profile, polls_of([profile]))
         return profile, config.percentage_of_nodes_to_score
 
     def use(self, overrides: Mapping[str, Mapping[str, Any]]) -> Change:

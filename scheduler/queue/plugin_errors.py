@@ -57,7 +57,8 @@ def guarded_sort_key(plugin: QueueSortPlugin, errors: PluginErrors) -> Callable[
 
     def sort_key(entry: QueuedPod) -> tuple[int, Any]:
         try:
-            key = plugin.sort_key(entry.pod, entry.timestamp)
+            first = entry.first_attempt if plugin.by_first_attempt else None
+            key = plugin.sort_key(entry.pod, entry.timestamp if first is None else first)
         except Exception as exc:
             report(entry.pod, exc)
             return 1, entry.timestamp

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from scheduler.app.periodic import collect_and_freeze_heap
 from scheduler.app.serving import start_server
 from scheduler.app.transport import find_cluster
-from scheduler.assembly.build import assemble, connect
+from scheduler.assembly.build import assemble, connect, start_polls
 from scheduler.assembly.errors import SettingsError, StartError
 from scheduler.assembly.extenders import without_binding
 from scheduler.assembly.settings import Settings  # noqa: TC001 - msgspec resolves annotations at run time
@@ -117,6 +117,7 @@ class ShadowService:
             if version.warning:
                 log.warning("%s", version.warning)
             informers = Informers(session)
+            start_polls(scheduler, session, supervisor)
             connect(scheduler, informers, observer)
             server = await start_server(
                 self._settings,

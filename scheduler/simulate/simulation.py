@@ -151,6 +151,9 @@ class Simulation:
         and AdmissionError if a rollout's template is invalid.
         """
         self.cluster.sync()
+        if self.scheduler.handle is not None:
+            for pod in self.cluster.list(PODS):
+                self.scheduler.handle.pod_index.on_finished(None, pod)
         rollouts = None
         if self._world.rollouts:
             rollouts = RolloutRunner(self._world, self.cluster, self._decisions, self.scheduler.profiles, self.adopted)
@@ -206,17 +209,21 @@ class Simulation:
         scheduler = self.scheduler
         total = len(scheduler.unscheduled) + len(self._held)
         most = self._decisions.attempts + _MOST_ATTEMPTS * (total + 1)
-        while self._decisions.attempts < most:
+        # Past the limit, only a gang that is at Permit gets to finish its round.
+        while self._decisions.attempts < most + (total if scheduler.waiting else 0):
             if scheduler.schedule_next():
                 await self._bound_if_possible()
                 await scheduler.evicted()
                 decided = len(self._decisions.last)
                 progress(decided, max(decided, total))
+                left = len(scheduler.unscheduled) + len(self._held)
+                most = min(most, self._decisions.attempts + _MOST_ATTEMPTS * (left + 1))
             elif scheduler.binding:
                 if not await self._waited():
                     break
             elif not self._backoff_over():
                 break
+        await self._reject_waiting()
 
     async def _bound_if_possible(self) -> None:
         """Let the binding cycle come to its end, which takes some turns of the loop, unless it waits at Permit."""
@@ -231,16 +238,23 @@ class Simulation:
         Return False if this was done before and nothing was bound since, because the outcome would repeat.
         """
         scheduler = self.scheduler
-        await scheduler.settle(within=_PATIENCE)
+        plugins = [plugin for profile in scheduler.profiles.values() for plugin in profile.permit]
+        if scheduler.binding > len(scheduler.waiting) or any(plugin.out_of_tree for plugin in plugins):
+            await scheduler.settle(within=_PATIENCE)  # Berth's own plugins allow pods only during attempts.
         if scheduler.queue.ready or not scheduler.binding:
             return True
-        for waiting in scheduler.waiting:
-            for plugin in waiting.pending_plugins[:1]:
-                waiting.reject(plugin, "still waiting when nothing was left to schedule")
-        await scheduler.settle(within=_PATIENCE)
+        await self._reject_waiting()
         bound = sum(1 for pod in self.cluster.list(PODS) if pod.spec.node_name)
         before, self._bound = self._bound, bound
         return bound != before
+
+    async def _reject_waiting(self) -> None:
+        if not self.scheduler.waiting:
+            return
+        for waiting in self.scheduler.waiting:
+            for plugin in waiting.pending_plugins[:1]:
+                waiting.reject(plugin, "still waiting when nothing was left to schedule")
+        await self.scheduler.settle(within=_PATIENCE)
 
     def _backoff_over(self) -> bool:
         """Let the pods be tried again that something may have helped; whether there are any."""

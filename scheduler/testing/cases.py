@@ -139,6 +139,9 @@ class CaseRunner:
         pod = _decoded("pod", _named(case.get("pod")))
         if not isinstance(pod, Pod):
             raise CaseError("pod: not a Pod")
+        for member in (pod, *(item for item in decoded if isinstance(item, Pod))):
+            handle.pod_index.on_pod(None, member)
+            handle.pod_index.on_finished(None, member)
         info = state.info(pod)
         profile = profiles.get(info.scheduler_name)
         if profile is None:

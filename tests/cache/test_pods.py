@@ -129,3 +129,21 @@ def test_those_of_some_pods_that_are_assigned():
     cluster = state([node("a")], [pod("p").on("a")])
     p, q = info(pod("p")).uid, info(pod("q")).uid
     assert cluster.pods.among({p, q}) == {p}
+
+
+def test_a_subscriber_follows_pods_until_it_is_dropped():
+    seen = []
+
+    class Subscriber:
+        def note(self, record, sign):
+            seen.append((record.name, sign))
+
+    table, subscriber = PodTable(), Subscriber()
+    first, second = info(pod("first").on("n")), info(pod("second").on("n"))
+    table.add(first)
+    table.subscribe(subscriber.note)
+    table.add(second)
+    table.remove(first)
+    del subscriber
+    table.remove(second)
+    assert seen == [("first", 1), ("second", 1), ("first", -1)]

@@ -21,6 +21,8 @@ _DOMAINS = 8
 def parts(answer: WhyNot, *, table: bool = True) -> list[Part]:
     """Render the explanation as lines and tables, or as lines only if `table` is false."""
     output: list[Part] = [Styled(_sentence(answer.sentence), "bold")]
+    if answer == type(answer)(sentence=answer.sentence):  # The pod fits, and waits at Permit.
+        return output
     if answer.nearest is not None:
         output.append(Styled(_sentence(answer.nearest.sentence)))
     output += [Styled(_sentence(item.sentence)) for item in answer.spread]

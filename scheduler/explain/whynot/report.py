@@ -14,7 +14,7 @@ from scheduler.explain.whynot.reasons import groups_of, sentence, views
 from scheduler.explain.whynot.search import Found, search
 from scheduler.explain.whynot.verifier import Verifier
 from scheduler.explain.whynot.words import words_of
-from scheduler.framework.explain.explainers import checked, collect, filter_explainers
+from scheduler.framework.explain.explainers import checked, collect, filter_explainers, isolated
 from scheduler.framework.explain.filter_views import AffinityArithmetic, SpreadArithmetic
 from scheduler.framework.explain.interface import ConstraintExplainer, FilterExplainer, Why
 from scheduler.framework.explain.kubectl import patch
@@ -38,7 +38,7 @@ _MAX_RESERVED = 3
 
 
 def explain(state: ClusterState, profile: Profile, pod: PodInfo, *, shown: int = _SHOWN) -> WhyNot | None:
-    """Run `why_not` to completion. Return None if the pod fits a node and is not gated."""
+    """Run `why_not` to completion. Return None if the pod fits a node and nothing holds it back."""
     return in_one_go(why_not(state, profile, pod, shown=shown))
 
 
@@ -52,7 +52,7 @@ def why_not(
     verifier = Verifier(state, profile, pod)
     survey = verifier.survey()
     if survey.fits.any() and not pod.gates:
-        return None
+        return _not_permitted(survey)
     groups = groups_of(survey)
     summary, rejected, nearest = (
         sentence(survey, groups, "it" if pod.gates else pod.name),
@@ -85,6 +85,16 @@ def why_not(
         tried=verifier.tried,
         not_tried=(*_not_tried(verifier.profile), *verifier.errors.values()),
     )
+
+
+def _not_permitted(survey: Survey) -> WhyNot | None:
+    """Say why a Permit plugin would hold back a pod that fits, or return None."""
+    for plugin in survey.profile.permit:
+        with isolated(survey.errors, plugin.name):
+            if reason := checked(plugin.describe_wait(survey.pod), str):
+                nodes = count(int(survey.fits.sum()), "node")
+                return WhyNot(sentence=f"{survey.pod.name} fits on {nodes}, but {reason}")
+    return None
 
 
 def _sentences(facts: Iterable[str]) -> list[str]:

@@ -125,6 +125,11 @@ class PreemptionExplainer(abc.ABC):
     def dry_run(self, profile: Profile, cycle: Cycle) -> Preemption | None:
         """Return the outcome for a cycle without a feasible node, with no side effects."""
 
+    def priority_needed(self, profile: Profile, cycle: Cycle, victims: Sequence[PodInfo]) -> int | None:
+        """Return a priority with which the pod may evict these pods: the lowest, if its own is too low. Else None."""
+        del profile, cycle
+        return max(victim.priority for victim in victims) + 1
+
 
 class VolumePlanner(abc.ABC):
     """A Reserve plugin whose choice of volumes is recorded with the decision."""

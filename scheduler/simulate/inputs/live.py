@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from http import HTTPStatus
 from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import quote
 
@@ -145,6 +146,7 @@ async def read_kinds(kubeconfig: str, context: str, declared: Sequence[Kind[Any]
                 fixes = {
                     _FORBIDDEN: _missing_right(resource, str(exc)),
                     _NOT_THERE: f"{kind} is not served in version {resource.version}; {kinds.CRD_FIX}",
+                    HTTPStatus.SERVICE_UNAVAILABLE: f"{kind} is unavailable: {exc}",
                 }
                 message = fixes.get(exc.status) if isinstance(exc, ApiError) else None
                 if message is None or not kind.optional:

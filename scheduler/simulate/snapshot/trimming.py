@@ -25,6 +25,8 @@ ANNOTATIONS: Final = frozenset(
     {BETA_CLASS, BIND_COMPLETED, BOUND_BY_CONTROLLER, SELECTED_NODE, MIGRATED_PLUGINS, DELETION_COST, MIRROR}
     | {"storageclass.kubernetes.io/is-default-class", "storageclass.beta.kubernetes.io/is-default-class"}
     | {"batch.kubernetes.io/job-completion-index", POD_CLAIM_NAME, EXTENDED_CLAIM}
+    | {"preemption-toleration.scheduling.x-k8s.io/minimum-preemptable-priority"}
+    | {"preemption-toleration.scheduling.x-k8s.io/toleration-seconds"}
 )
 """The annotations that decisions, or what is tried beforehand, depend on. Others may hold anything."""
 _VOLCANO_ANNOTATIONS: Final = POD_ANNOTATIONS | {

@@ -9,6 +9,7 @@ import numpy as np
 from msgspec.structs import replace
 
 from scheduler.cache.pods import PodInfo  # noqa: TC001 - a NamedTuple's annotations are looked up
+from scheduler.explain.preemption import priority_needed
 from scheduler.explain.whynot.nearest import things_missing
 from scheduler.framework.explain.explainers import filter_explainers
 from scheduler.framework.explain.interface import FilterExplainer
@@ -129,9 +130,10 @@ def options(survey: Survey, found: Sequence[Victims]) -> Iterator[Option]:
 
 def _by_priority(survey: Survey, pods: Sequence[PodInfo], solves: frozenset[str]) -> Iterator[Suggestion]:
     """Suggest a priority or policy with which the pod would preempt these pods."""
-    pod, highest = survey.pod, max(victim.priority for victim in pods)
-    if not survey.profile.post_filter:
+    needed = priority_needed(survey.profile, survey.cycle, pods)
+    if needed is None:
         return
+    pod, highest = survey.pod, needed - 1
     whom = f"{listed([victim.key for victim in pods])} on {pods[0].node_name}"
     details = {"pods": ",".join(victim.key for victim in pods)}
     if pod.priority > highest:
