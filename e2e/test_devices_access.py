@@ -28,9 +28,10 @@ def test_a_cluster_without_the_device_api(capsys):
             cluster.api.create(pod("plain", "default"))
             eventually("the plain pod is bound", lambda: placements(cluster, "default")["plain"])
             assert running.ready()
-            # Its claim cannot exist, so the pod is gated and has no condition, as in kube-scheduler.
-            text = explain(cluster, running, "default/job", capsys)
-            assert f"devices cannot be allocated: cannot watch resourceclaims in {GROUP}/v1" in text
+            reason = f"devices cannot be allocated: cannot watch resourceclaims in {GROUP}/v1"
+            job = "/api/v1/namespaces/default/pods/job"
+            eventually("its condition says why", lambda: reason in str(cluster.api.get(job)["status"]))
+            assert reason in explain(cluster, running, "default/job", capsys)
 
 
 def chart_rules(helm, *values):

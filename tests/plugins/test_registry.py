@@ -71,7 +71,7 @@ def test_plugins_that_normalize_by_the_highest_score_leave_scores_alike_that_are
         iter(build_profiles(default_config(feature_gates=FeatureGates()), IN_TREE, handle(cluster)).values())
     )
     declared = [plugin for plugin, _ in profile.score if plugin.by_highest]
-    assert {plugin.name for plugin in declared} == {"TaintToleration", "NodeAffinity"}
+    assert {plugin.name for plugin in declared} == {"TaintToleration", "NodeAffinity", "DynamicResources"}
     for plugin in declared:
         for value in (0, 1, 7):
             normalized = [plugin.normalize(cycle_of(cluster, pod("p")), np.full(size, value)) for size in (1, 5)]

@@ -117,13 +117,13 @@ class DynamicResources(
             devices_of(handle.state).usage.on_stored = DuplicateReporter(handle, client).check
 
     def pre_enqueue(self, pod: PodInfo) -> Status | None:
-        """Gate a pod until all its claims exist."""
-        if not pod.shape.pod.spec.resource_claims:
+        """Gate a pod until all its claims exist. If claims cannot be read, let PreFilter put that in its condition."""
+        if not pod.shape.pod.spec.resource_claims or kinds.unavailable(self._objects):
             return None
         try:
             claims_of(pod, self._objects)
         except ClaimError as exc:
-            return refusal(pod.shape, self._objects) or unresolvable(str(exc))
+            return unresolvable(str(exc))
         return None
 
     def pre_filter(self, cycle: Cycle) -> Status | None:
