@@ -109,7 +109,8 @@ class ActiveConfiguration:
         It has its own plugin instances, whose writes are discarded. Raises ConfigError like `check`.
         """
         config = self._with(given)
-        handle = Handle(self._handle.state, MemoryWriter(MemoryCluster()), self._gates.enabled, polls=self._handle.polls)
+        discard = MemoryWriter(MemoryCluster())
+        handle = Handle(self._handle.state, discard, self._gates.enabled, polls=self._handle.polls)
         profile = self._build(config, handle, "")[given["schedulerName"]]
         self._handle.declarations.watch(profile, watched_kinds([profile]))
         self._handle.polls.keep(profile, polls_of([profile]))
