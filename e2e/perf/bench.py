@@ -111,8 +111,9 @@ def run(options: argparse.Namespace, further: list[str]) -> int:
         command = [str(directory / "bench"), "pair", "--bin-dir", folder, "--json", str(results)]
         command += ["--workloads", options.workloads, "--nodes", str(options.nodes)]
         command += ["--rounds", str(options.rounds)]
-        command += ["--a-label", "kube-scheduler", "--a", KUBE.replace("{kube}", str(directory / "kube-scheduler"))]
-        command += ["--b-label", "berth", "--b-name", "berth", "--b", options.berth]
+        kube = KUBE.replace("{kube}", str(directory / "kube-scheduler"))
+        command += ["--a-label", "kube-scheduler", "--a", _with_gates(kube, options)]
+        command += ["--b-label", "berth", "--b-name", "berth", "--b", _with_gates(options.berth, options)]
         command += [*(["--floor"] if options.floor else []), *further]
         done = subprocess.run(command, cwd=REPOSITORY, check=False)
         if results.exists():
@@ -129,12 +130,17 @@ def run(options: argparse.Namespace, further: list[str]) -> int:
     return done.returncode
 
 
+def _with_gates(command: str, options: argparse.Namespace) -> str:
+    return f"{command} --feature-gates={shlex.quote(options.gates)}" if options.gates else command
+
+
 def _stages(directory: Path, options: argparse.Namespace, further: list[str]) -> dict[str, dict[str, float]]:
     """A run of Berth for each workload with the sampler on, and what that found."""
     found = {}
     for workload in options.workloads.split(","):
         out = directory / f"{workload}.stages"
-        sampled = options.berth.replace("-m scheduler ", f"-m e2e.perf.stages --out {shlex.quote(str(out))} ", 1)
+        berth = _with_gates(options.berth, options)
+        sampled = berth.replace("-m scheduler ", f"-m e2e.perf.stages --out {shlex.quote(str(out))} ", 1)
         command = [str(directory / "bench"), "run", "--bin-dir", str(directory), "--workload", workload]
         command += ["--nodes", str(options.nodes), "--label", "berth, sampled", "--scheduler-name", "berth"]
         subprocess.run([*command, "--scheduler", sampled, *further], cwd=REPOSITORY, check=False)
@@ -152,6 +158,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--nodes", type=int, default=500, help="default %(default)s")
     parser.add_argument("--rounds", type=int, default=3, help="runs of each scheduler (default %(default)s)")
     parser.add_argument("--berth", default=BERTH, metavar="CMD", help="with the placeholders of README.md")
+    parser.add_argument("--gates", default="", metavar="A=true,B=false", help="feature gates of both schedulers")
     parser.add_argument("--floor", action="store_true", help="in turn with a binder that picks at random, in Go")
     parser.add_argument("--stages", action="store_true", help="sample where Berth's CPU goes, in a run more a workload")
     parser.add_argument("--json", type=Path, metavar="FILE", help="keep the results here")
