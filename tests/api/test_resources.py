@@ -23,8 +23,7 @@ def test_each_kind_is_found_by_its_api_version_and_name() -> None:
 
 def test_cluster_wide_kinds_have_no_namespace() -> None:
     assert {resource.kind for resource in RESOURCES if not resource.namespaced} == {
-"RuntimeClass","MutatingWebhookConfiguration","ValidatingWebhookConfiguration","MutatingAdmissionPolicy","ValidatingAdmissionPolicy",
-        "Node", "Namespace", "PersistentVolume", "PriorityClass", "StorageClass", "CSINode", "CSIDriver",
+XX        "Node", "Namespace", "PersistentVolume", "PriorityClass", "StorageClass", "CSINode", "CSIDriver",
         "VolumeAttachment", "ResourceSlice", "DeviceClass",
     }  # fmt: skip
 

@@ -18,9 +18,11 @@ def only(*names):
     return profiles({**document(), "profiles": [{"plugins": plugins}]})
 
 
-def test_default_plugins_declare_the_standard_kinds():
+def test_default_plugins_declare_the_standard_kinds_and_optional_device_kinds():
     declared = watched_kinds(profiles(document(enabled=False)))
-    assert {(kind.key, kind.optional) for kind in declared} == {(kind.key, kind.optional) for kind in STANDARD}
+    devices = {("ResourceClaim", True), ("ResourceSlice", True), ("DeviceTaintRule", True)}
+    standard = {(kind.key, kind.optional) for kind in STANDARD}
+    assert {(kind.key, kind.optional) for kind in declared} == standard | devices
 
 
 def test_rules_cover_only_enabled_plugins():

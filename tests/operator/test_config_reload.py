@@ -69,8 +69,9 @@ class TestLooking:
 
 class TestTakingUp:
     def test_a_valid_change_is_in_force_and_told(self, caplog: pytest.LogCaptureFixture) -> None:
-        caplog.set_level("INFO")
         live = Live()
+        caplog.set_level("INFO")
+        caplog.clear()
         told: list[str] = []
         reload = FileReload("c.yaml", live.running, live.document, lambda: told.append("changed"))
         fresh = {**live.document, "parallelism": 3, "profiles": [{**BERTH, "plugins": weights(ImageLocality=4)}]}
@@ -104,8 +105,9 @@ class TestTakingUp:
         assert live.metrics.config_reloads.labels("file", "rejected").value == 1
 
     def test_one_that_says_the_same_is_no_change(self, caplog: pytest.LogCaptureFixture) -> None:
-        caplog.set_level("INFO")
         live = Live()
+        caplog.set_level("INFO")
+        caplog.clear()
         text = yaml.safe_dump(live.document).encode()
         FileReload("c.yaml", live.running, parse_config(text, source="")).reload(b"# a comment\n" + text)
         assert caplog.messages == []

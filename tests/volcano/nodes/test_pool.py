@@ -32,11 +32,11 @@ def test_a_returning_node_brings_back_its_terminating_pods() -> None:
 
 
 @pytest.mark.parametrize("entry", [option("predicates"), option("predicates", enablePredicate=False), option("gang")])
-def test_pods_with_resource_claims_are_rejected_with_any_conf(entry: PluginOption) -> None:
+def test_a_pod_whose_claim_is_missing_is_rejected_with_any_conf(entry: PluginOption) -> None:
     nodes = pool(state([node("a")]), entry).open()
     claiming = pod("p").add("spec.resourceClaims", {"name": "gpu", "resourceClaimName": "gpu"})
     message = nodes.pre_filter(nodes.cycle(info(claiming, nodes.state)))
-    assert 'does not place pods that use resourceclaims yet (claim "gpu")' in str(message)
+    assert 'could not find ResourceClaim "default/gpu"' in str(message)
 
 
 def test_a_previous_fit_keeps_its_rejections_without_accumulating_them() -> None:
