@@ -15,13 +15,14 @@ from scheduler.app.fence import FencedDispatcher
 from scheduler.app.leadership import Leadership
 from scheduler.app.pacing import Pacer
 from scheduler.app.periodic import freeze_heap, start_periodic_tasks
+from scheduler.app.plugin_status import PluginStatus
 from scheduler.app.pod_resources import PodResources
 from scheduler.app.recording import Recording
 from scheduler.app.serving import start_server
 from scheduler.app.shutdown import ExitReason, shut_down
 from scheduler.app.transport import Transport, open_transport
 from scheduler.app.watchdog import Watchdog
-from scheduler.assembly.build import assemble, connect
+from scheduler.assembly.build import assemble, connect, start_polls
 from scheduler.assembly.extenders import warn_of_slow_extenders
 from scheduler.assembly.skew import VersionMonitor
 from scheduler.client import kinds
@@ -119,6 +120,7 @@ class SchedulerService:
             scheduler = self._assemble(writer, recording, pacer, fence)
             informers = self._informers(transport)
             scheduler.paused = lambda: informers.stale_reason() is not None
+            self._polls = start_polls(scheduler, transport.objects, self._supervisor)
             self._handlers = connect(scheduler, informers)
             resources = PodResources(scheduler)
             informers.informer(kinds.PODS).add_handler(scheduler.lock.deferring(resources.pod))
@@ -126,6 +128,7 @@ class SchedulerService:
             running = ActiveConfiguration(scheduler, self._settings)
             self._operator = self._profile_operator(scheduler, running, transport, leadership)
             self._volcano = self._volcano_service(scheduler, informers, transport)
+            self._plugin_status = PluginStatus(scheduler, informers, transport, self._on_signals_taken)
             watchdog = Watchdog(scheduler.lock, self._settings.stall_timeout, lambda: self._end(ExitReason.FAILED))
             server = self._server = await self._serve(
                 stack,
@@ -372,6 +375,8 @@ class SchedulerService:
         recording.start(self._supervisor)
         if self._volcano is not None:
             self._volcano.lead(self._supervisor)
+        self._supervisor.start(self._plugin_status.run(self._supervisor), "status of the plugins' objects")
+        await self._polls.ready()
         log.info("Scheduling pods of %s", ", ".join(scheduler.profiles))
         self._supervisor.start(scheduler.run(), "scheduling", may_end=True)
 

@@ -1,0 +1,77 @@
+"""Starts and stops the operator of Coscheduling and CapacityScheduling as profiles enable them."""
+
+from __future__ import annotations
+
+import asyncio
+from importlib import import_module
+from typing import TYPE_CHECKING, Final
+
+from scheduler.client.kinds import PODS
+from scheduler.client.supervise import stop_task
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from scheduler.api.objects import Pod
+    from scheduler.app.transport import Transport
+    from scheduler.client.interface import Source
+    from scheduler.client.supervise import Supervisor
+    from scheduler.cycle.scheduler import Scheduler
+    from scheduler.operator.plugin_status.controller import StatusOperator
+
+POLL: Final = 1.0
+"""Seconds between checks for a changed profile."""
+_GROUPS: Final = "Coscheduling"
+_QUOTAS: Final = "CapacityScheduling"
+_MODULE: Final = "scheduler.operator.plugin_status.controller"
+
+
+class PluginStatus:
+    """Create it before the informers start. It imports the operator only once a profile needs it."""
+
+    def __init__(
+        self, scheduler: Scheduler, source: Source, transport: Transport, on_signals_taken: Callable[[], None]
+    ) -> None:
+        self._scheduler = scheduler
+        self._transport = transport
+        self._on_signals_taken = on_signals_taken
+        self._operator: StatusOperator | None = None
+        source.informer(PODS).add_handler(scheduler.lock.deferring(self._on_pod))
+        if self._enabled():
+            self._load()  # Importing kopf is slow, and must not delay the renewal of the lease.
+
+    async def run(self, supervisor: Supervisor) -> None:
+        """Follow the profiles until cancelled. Only the leader calls this."""
+        tasks: dict[str, asyncio.Task[None]] = {}
+        while True:
+            enabled = self._enabled()
+            for name in tasks.keys() - enabled:
+                await stop_task(tasks.pop(name))
+            for name in enabled - tasks.keys():
+                if self._operator is None:
+                    await asyncio.to_thread(import_module, _MODULE)
+                operator = self._operator or self._load()
+                work = operator.keep_groups() if name == _GROUPS else operator.keep_quotas()
+                tasks[name] = supervisor.start(work, f"operator of {name}", may_end=True)
+            await asyncio.sleep(POLL)
+
+    def _enabled(self) -> set[str]:
+        profiles = self._scheduler.profiles.values()
+        return {name for name in (_GROUPS, _QUOTAS) if any(name in profile.plugins for profile in profiles)}
+
+    def _load(self) -> StatusOperator:
+        from scheduler.operator.plugin_status.controller import StatusOperator
+
+        assert self._scheduler.handle is not None
+        self._operator = StatusOperator(
+            self._scheduler.handle,
+            self._transport.objects,
+            self._transport.connection,
+            between_attempts=self._scheduler.lock.deferring,
+            on_signals_taken=self._on_signals_taken,
+        )
+        return self._operator
+
+    def _on_pod(self, old: Pod | None, new: Pod | None) -> None:
+        if self._operator is not None:
+            self._operator.on_pod(old, new)

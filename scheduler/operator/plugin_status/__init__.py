@@ -1,0 +1,1 @@
+"""Keeps the status of the PodGroups and ElasticQuotas of scheduler-plugins."""
