@@ -41,6 +41,8 @@ class _History:
     node: str = ""
     victims: tuple[str, ...] = ()
     residents: tuple[str, ...] = ()
+    outranking: frozenset[str] = frozenset()
+    """The namespaces of the victims whose priority is not below the pod's."""
     wasted_evictions: int = 0
     next_pause: float = _FIRST_PAUSE
     paused: bool = False
@@ -74,6 +76,7 @@ class PreemptionBackoff:
         history.wasted_evictions += self._wasted(pod, history)
         history.started, history.node, history.victims = monotonic(), eviction.node, victims
         history.residents = tuple(other.uid for other in self._handle.state.pods.on_node(eviction.node))
+        history.outranking = frozenset(one.namespace for one in eviction.victims if one.priority >= pod.priority)
         self._prune()
         self._histories[pod.uid] = history
 
@@ -88,9 +91,10 @@ class PreemptionBackoff:
         history.next_pause = min(2 * seconds, _LONGEST_PAUSE)
         handle.spawn(set_timer(seconds, partial(self._resume, pod.key, history)))
         handle.metrics.preemption_backoffs.labels().inc()
+        takers = "other pods" if history.outranking else "pods placed by another scheduler"
         note = (
             f"Preemption is paused for {seconds:g}s: {history.wasted_evictions} pods were evicted for this pod, "
-            f"but pods placed by another scheduler took the freed room, most recently on node {history.node}"
+            f"but {takers} took the freed room, most recently on node {history.node}"
         )
         log.warning("Pod %s: %s", pod.key, note)
         recorder = handle.recorders.get(pod.scheduler_name)
@@ -106,14 +110,20 @@ class PreemptionBackoff:
     def _wasted(self, pod: PodInfo, history: _History) -> int:
         """Return how many pods the latest preemption evicted if their room went to an outsider, otherwise 0.
 
-        Losing the room to one of Berth's own pods of at least the same priority is ordinary scheduling.
+        Losing the room to one of Berth's own pods of at least the same priority is ordinary scheduling, unless
+        it may replace a victim: some plugins evict such pods, and a nomination does not keep them out.
         """
         pods, profiles = self._handle.state.pods, self._handle.recorders
         evicted = sum(victim is None or victim.terminating for victim in map(pods.get, history.victims))
         if not evicted:
             return 0
         newcomers = (other for other in pods.on_node(history.node) if other.uid not in history.residents)
-        refilled = any(other.scheduler_name not in profiles or other.priority < pod.priority for other in newcomers)
+        refilled = any(
+            other.scheduler_name not in profiles
+            or other.priority < pod.priority
+            or other.namespace in history.outranking
+            for other in newcomers
+        )
         return evicted if refilled else 0
 
     def _prune(self) -> None:

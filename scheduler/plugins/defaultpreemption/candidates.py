@@ -71,6 +71,10 @@ class DryRun:
             start += step
             step = max(2 * (wanted - len(self.candidates)), _AT_ONCE)
 
+    def reported(self) -> Counter[Status]:
+        """Return `tried` as the failure message lists it."""
+        return self.tried
+
     def _outcomes(self, rows: Rows) -> Tried:
         cycle, filters, budgets, now = self._cycle, self._filters, self._budgets, self._now
         if filters.columns_only:

@@ -17,18 +17,21 @@ VICTIM_TERMINATING: Final = "not eligible due to a terminating pod on the nomina
 
 def why_not_eligible(cycle: Cycle, rejections: Rejections) -> str:
     """Return why the pod may not preempt now, or "" if it may."""
-    pod, state = cycle.pod, cycle.state
-    if pod.preemption_policy == "Never":
+    if cycle.pod.preemption_policy == "Never":
         return NEVER
-    row = state.nodes.rows.get(pod.nominated_node_name)
+    row = awaited_row(cycle, rejections)
+    leaving = row is not None and any(other.terminating and other.preempted for other in possible_victims(cycle, row))
+    return VICTIM_TERMINATING if leaving else ""
+
+
+def awaited_row(cycle: Cycle, rejections: Rejections) -> int | None:
+    """Return the row of the pod's nominated node, if waiting for its victims can still help."""
+    row = cycle.state.nodes.rows.get(cycle.pod.nominated_node_name)
     if row is None:
-        return ""
+        return None
     # If the nominated node has become unresolvable, the pod may preempt elsewhere while its victims terminate.
     status = rejections.status_of(row) if rejections.evaluated[row] else rejections.absent
-    if status is not None and status.code is Code.UNSCHEDULABLE_AND_UNRESOLVABLE:
-        return ""
-    leaving = any(other.terminating and other.preempted for other in possible_victims(cycle, row))
-    return VICTIM_TERMINATING if leaving else ""
+    return None if status is not None and status.code is Code.UNSCHEDULABLE_AND_UNRESOLVABLE else row
 
 
 def possible_victims(cycle: Cycle, row: int) -> list[PodInfo]:

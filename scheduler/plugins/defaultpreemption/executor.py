@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import logging
 from datetime import UTC, datetime
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, ClassVar
 
 from scheduler.api.objects import PodCondition
 from scheduler.framework import names
@@ -34,7 +34,11 @@ class Executor:
     deletion too: if another event triggered a retry in between, the pod would find its node full and evict more pods.
     """
 
-    def __init__(self, handle: Handle, *, asynchronous: bool) -> None:
+    preemptor_type: ClassVar[str] = "pod"
+    """What the victims' events and conditions call the preemptor."""
+
+    def __init__(self, handle: Handle, *, asynchronous: bool, plugin: str = names.DEFAULT_PREEMPTION) -> None:
+        self._plugin = plugin
         self._handle = handle
         self._asynchronous = asynchronous
         self._preempting: set[str] = set()
@@ -42,9 +46,13 @@ class Executor:
         self._last: dict[str, PodInfo] = {}
         """Preemptor UID -> last victim, once that victim's eviction has started."""
 
+    def observe(self, eviction: Eviction) -> None:
+        """Record the number of victims."""
+        self._handle.metrics.preemption_victims.labels().observe(len(eviction.victims))
+
     def start(self, preemptor: PodInfo, eviction: Eviction) -> None:
         """Start evicting the victims."""
-        self._handle.metrics.preemption_victims.labels().observe(len(eviction.victims))
+        self.observe(eviction)
         # Terminating pods need no second request.
         victims = [pod for pod in eviction.victims if not pod.terminating]
         if not self._asynchronous:
@@ -137,7 +145,7 @@ class Executor:
 
     async def _preempt(self, preemptor: PodInfo, node: str, victim: PodInfo) -> bool:
         """Evict one pod; return whether it was only rejected in its binding cycle, without a deletion."""
-        in_memory = self._handle.turn_down(victim.uid, names.DEFAULT_PREEMPTION)
+        in_memory = self._handle.turn_down(victim.uid, self._plugin)
         if not in_memory and not await self._delete(preemptor, victim):
             log.info("Victim %s of pod %s is gone already", victim.key, preemptor.key)
             return False
@@ -149,7 +157,7 @@ class Executor:
                 type="Normal",
                 reason=messages.EVENT_REASON,
                 action=messages.EVENT_ACTION,
-                note=messages.event_note(preemptor.uid, node, in_memory=in_memory),
+                note=messages.event_note(preemptor.uid, node, in_memory=in_memory, kind=self.preemptor_type),
             )
         return in_memory
 
@@ -161,7 +169,7 @@ class Executor:
             type=messages.CONDITION,
             status="True",
             reason=messages.CONDITION_REASON,
-            message=messages.condition_message(preemptor.scheduler_name),
+            message=messages.condition_message(preemptor.scheduler_name, kind=self.preemptor_type),
             observed_generation=victim.generation,
             last_transition_time=datetime.now(tz=UTC).strftime("%Y-%m-%dT%H:%M:%SZ"),
         )

@@ -10,9 +10,9 @@ from scheduler.framework.explain.interface import PreemptionExplainer
 from scheduler.framework.explain.preemption_views import Preemption, PreemptionCandidate, PreemptionRefusal, Victim
 from scheduler.framework.explain.wording import count, listed
 from scheduler.plugins.defaultpreemption.backoff import BACKING_OFF
-from scheduler.plugins.defaultpreemption.eligibility import NEVER
+from scheduler.plugins.defaultpreemption.eligibility import NEVER, VICTIM_TERMINATING
 from scheduler.plugins.defaultpreemption.messages import NO_VICTIMS, NOT_HELPFUL
-from scheduler.plugins.defaultpreemption.plugin import DefaultPreemption
+from scheduler.plugins.defaultpreemption.preemptor import Preemptor
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
@@ -28,29 +28,31 @@ if TYPE_CHECKING:
 SHOWN: Final = 20
 """Candidates that are listed at most."""
 
-_SILENT: Final = frozenset((names.DEFAULT_PREEMPTION, names.DYNAMIC_RESOURCES))
-"""PostFilter plugins of which nothing has to be said: the one that is asked, and one that has nothing to give up."""
-
 
 class DefaultPreemptionExplainer(PreemptionExplainer):
     """Explains preemption."""
 
     def dry_run(self, profile: Profile, cycle: Cycle) -> Preemption | None:
-        """Return the candidates and their victims, or why there are none."""
-        plugin = next((one for one in profile.post_filter if isinstance(one, DefaultPreemption)), None)
-        if plugin is None or cycle.rejections is None:
+        """Return the candidates and their victims, or why there are none. Plugins are asked until one helps."""
+        plugins = _preemptors(profile)
+        if not plugins or cycle.rejections is None:
             return None
-        others = tuple(one.name for one in profile.post_filter if one.name not in _SILENT)
-        failure = _failure_before(plugin, profile, cycle)
+        silent = {names.DYNAMIC_RESOURCES, *(one.name for one in plugins)}  # the device plugin evicts nothing
+        others = tuple(one.name for one in profile.post_filter if one.name not in silent)
+        failure = _failure_before(plugins[0], profile, cycle)
         if failure is not None:
             return Preemption(helps=False, sentence=_not_reached(failure), message=failure.message, not_asked=others)
-        found = plugin.preview(cycle, cycle.rejections)
+        for plugin in plugins:
+            found = plugin.preview(cycle, cycle.rejections)
+            if found.candidates or found.errors:
+                break
+        victims = plugin.describe_victims(cycle) if found.refused else ""
         if not found.candidates:
             return Preemption(
                 helps=False,
-                sentence=_no_help(cycle, found),
+                sentence=_no_help(cycle, found, victims),
                 message=found.message,
-                refused=tuple(_refused(cycle, found)),
+                refused=tuple(_refused(cycle, found, victims)),
                 might_help=found.might_help,
                 tried=found.tried,
                 not_asked=others,
@@ -65,14 +67,23 @@ class DefaultPreemptionExplainer(PreemptionExplainer):
             ties=tuple(eviction.node for eviction in ties) if len(ties) > 1 else (),
             candidates=tuple(_candidate(best, cost, one, found) for cost, one in found.candidates[:SHOWN]),
             candidate_count=len(found.candidates),
-            refused=tuple(_refused(cycle, found)),
+            refused=tuple(_refused(cycle, found, victims)),
             might_help=found.might_help,
             tried=found.tried,
             not_asked=others,
         )
 
+    def priority_needed(self, profile: Profile, cycle: Cycle, victims: Sequence[PodInfo]) -> int | None:
+        """Return the lowest priority that any of the preempting plugins asks for."""
+        needed = (plugin.lowest_priority(cycle, victims) for plugin in _preemptors(profile))
+        return min((priority for priority in needed if priority is not None), default=None)
 
-def _failure_before(plugin: DefaultPreemption, profile: Profile, cycle: Cycle) -> Status | None:
+
+def _preemptors(profile: Profile) -> list[Preemptor]:
+    return [one for one in profile.post_filter if isinstance(one, Preemptor)]
+
+
+def _failure_before(plugin: Preemptor, profile: Profile, cycle: Cycle) -> Status | None:
     """Return the device plugin's failure if it runs before preemption and so prevents it.
 
     It fails for pods that an earlier PreFilter plugin rejected. Only then is it called, because otherwise it may
@@ -151,27 +162,28 @@ def _victims(eviction: Eviction) -> str:
     return f"evict {listed([pod.key for pod in pods])} ({of}) from {eviction.node}"
 
 
-def _no_help(cycle: Cycle, found: PreemptionPreview) -> str:
+def _no_help(cycle: Cycle, found: PreemptionPreview, victims: str = "") -> str:
     if found.ineligible == NEVER:
         return "Preemption is disabled for this pod: its preemptionPolicy is Never"
     if found.ineligible == BACKING_OFF:
         return f"Preemption is {BACKING_OFF.removesuffix('.')}"
-    if found.ineligible:
+    if found.ineligible == VICTIM_TERMINATING:
         return f"Preemption waits: a pod that was preempted for it is still leaving {cycle.pod.nominated_node_name}"
+    if found.ineligible:
+        return f"Preemption is not tried: {found.ineligible.removesuffix('.')}"
     if found.errors:
         return f"Preemption would fail: {found.errors[0]}"
-    return "Preemption would not help: " + "; ".join(refusal.words for refusal in _refused(cycle, found))
+    return "Preemption would not help: " + "; ".join(refusal.words for refusal in _refused(cycle, found, victims))
 
 
-def _refused(cycle: Cycle, found: PreemptionPreview) -> Iterator[PreemptionRefusal]:
+def _refused(cycle: Cycle, found: PreemptionPreview, victims: str) -> Iterator[PreemptionRefusal]:
     """Yield the reasons why preemption fails, the most common first and unresolvable nodes last."""
     if found.ineligible:
         return
-    priority = cycle.pod.priority
     for status, nodes in sorted(found.refused.items(), key=lambda one: (-one[1], one[0].message)):
         one = nodes == 1
         if status.message == NO_VICTIMS:
-            words = f"{count(nodes, 'node')} {'has' if one else 'have'} no pod of a priority below {priority}"
+            words = f"{count(nodes, 'node')} {'has' if one else 'have'} no {victims}"
         else:
             words = f"{count(nodes, 'node')} would reject it without such pods, too: {status.message}"
         yield PreemptionRefusal(reason=status.message, nodes=nodes, words=words)

@@ -45,17 +45,22 @@ def nothing_helps(nodes: int, tried: Mapping[Status, int]) -> str:
     return f"0/{nodes} nodes are available: {listed}." if listed else f"0/{nodes} nodes are available:"
 
 
+def no_victims_on(node: str, pod: str) -> str:
+    """Return the reason that the plugins of scheduler-plugins give in place of NO_VICTIMS."""
+    return f"No victims found on node {node} for preemptor pod {pod}"
+
+
 def no_victim_needed(node: str) -> str:
     """Return the error for a pod that fits even with every victim reprieved (DryRunPreemption)."""
     return f'expected at least one victim pod on node "{node}"'
 
 
-def event_note(preemptor_uid: str, node: str, *, in_memory: bool) -> str:
+def event_note(preemptor_uid: str, node: str, *, in_memory: bool, kind: str = "pod") -> str:
     """Return the note of a victim's event (executor.go)."""
-    note = f"Preempted by pod {preemptor_uid} on node {node}"
+    note = f"Preempted by {kind} {preemptor_uid} on node {node}"
     return f"{note} (in kube-scheduler memory)." if in_memory else note
 
 
-def condition_message(scheduler_name: str) -> str:
+def condition_message(scheduler_name: str, *, kind: str = "pod") -> str:
     """Return the message of a victim's condition (executor.go)."""
-    return f"{scheduler_name}: preempting to accommodate a higher priority pod"
+    return f"{scheduler_name}: preempting to accommodate a higher priority {kind}"
