@@ -1,0 +1,5 @@
+"""CapacityScheduling: ElasticQuotas with borrowing and reclaim."""
+
+from scheduler.contrib.capacity_scheduling.plugin import CapacityScheduling
+
+__all__ = ["CapacityScheduling"]

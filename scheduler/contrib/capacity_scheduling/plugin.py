@@ -1,0 +1,132 @@
+"""The CapacityScheduling plugin (scheduler-plugins, pkg/capacityscheduling/capacity_scheduling.go)."""
+
+from __future__ import annotations
+
+from functools import cached_property
+from typing import TYPE_CHECKING, Final
+
+from scheduler import sdk
+from scheduler.contrib.capacity_scheduling import explain
+from scheduler.contrib.capacity_scheduling.amounts import requests_of
+from scheduler.contrib.capacity_scheduling.ledger import Demand, Ledger
+from scheduler.contrib.capacity_scheduling.quota import ELASTIC_QUOTAS
+from scheduler.sdk.preemption import PreemptionPlugin
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Sequence
+
+_EXCEEDED: Final = sdk.unschedulable("global quota max exceeded")
+
+
+class CapacityScheduling(
+    PreemptionPlugin, sdk.PreFilterPlugin, sdk.ReservePlugin, sdk.EnqueueExtensions, sdk.FilterExplainer
+):
+    """Admits pods within their namespace's ElasticQuota, and takes guaranteed resources back from borrowers.
+
+    PreFilter leaves the pod's `Demand` in `cycle.data`, or None if its namespace has no quota.
+    """
+
+    name = "CapacityScheduling"
+    watches = (ELASTIC_QUOTAS, *PreemptionPlugin.watches)
+    hints_see_labels = False
+    least_important_first = True
+
+    def __init__(self, args: object, handle: sdk.Handle) -> None:
+        del args
+        super().__init__(None, handle)
+        self._state = handle.state
+        self._watched = handle.watched(ELASTIC_QUOTAS)
+
+    @cached_property
+    def _ledger(self) -> Ledger:
+        return Ledger(self._state, self._watched)
+
+    # admission
+
+    def pre_filter(self, cycle: sdk.Cycle) -> sdk.Status | None:
+        """Reject a pod that exceeds its quota's maximum or the sum of all minimums."""
+        pod = cycle.pod
+        # This read also fails the attempt while quotas cannot be watched, or if this one cannot be decoded.
+        has_quota = bool(self._watched.all(pod.namespace))
+        cycle.data[self.name] = None
+        if not has_quota:
+            return None
+        ledger = self._ledger
+        if problem := ledger.quotas[pod.namespace].error:
+            raise sdk.PluginError(problem)
+        demand = cycle.data[self.name] = ledger.demand(pod)
+        if ledger.above_max(pod.namespace, demand.in_quota):
+            reason = f"ElasticQuota {pod.namespace} is more than Max"
+        elif ledger.above_total(demand.overall):
+            reason = "total ElasticQuota used is more than min"
+        else:
+            return None
+        return sdk.unschedulable(f"Pod {pod.key} is rejected in PreFilter because {reason}")
+
+    def reserve(self, cycle: sdk.Cycle, node: str) -> None:
+        """Accept the pod, which the ledger counts since it was assumed. Configurations may name this point."""
+        del cycle, node
+
+    def unreserve(self, cycle: sdk.Cycle, node: str) -> None:
+        """Leave the pod to the ledger, which stops counting it when it is forgotten."""
+        del cycle, node
+
+    def events_to_register(self) -> Sequence[sdk.EventHint]:
+        """Retry a pod when any pod is deleted or any quota changes."""
+        return [
+            sdk.EventHint(sdk.EventResource.POD, sdk.ActionType.DELETE),
+            sdk.EventHint(sdk.EventResource.of(ELASTIC_QUOTAS.key), sdk.ActionType.ALL),
+        ]
+
+    # preemption
+
+    def why_not_eligible(self, cycle: sdk.Cycle) -> str:
+        """Refuse a pod that did not reach this plugin's PreFilter."""
+        return "" if self.name in cycle.data else "not eligible due to failed to read from cycleState"
+
+    def targets(self, cycle: sdk.Cycle, namespace: str, priority: int) -> bool:
+        """Target borrowers for a pod within its minimum, and otherwise lower priorities under the same quota."""
+        pod = cycle.pod
+        demand: Demand | None = cycle.data[self.name]
+        if demand is None:
+            return priority < pod.priority and namespace not in self._ledger.quotas
+        if demand.guaranteed:
+            return namespace != pod.namespace and bool(self._ledger.borrowed(namespace))
+        return namespace == pod.namespace and priority < pod.priority
+
+    def check(self, cycle: sdk.Cycle, *, reprieving: bool) -> sdk.Status | None:
+        """Repeat both quota checks. Nominated pods count only while victims are put back."""
+        demand: Demand | None = cycle.data[self.name]
+        if demand is None:
+            return None
+        requests = requests_of(cycle.pod)
+        in_quota, overall = (demand.in_quota, demand.overall) if reprieving else (requests, requests)
+        exceeded = self._ledger.above_max(cycle.pod.namespace, in_quota) or self._ledger.above_total(overall)
+        return _EXCEEDED if exceeded else None
+
+    def waits_for(self, cycle: sdk.Cycle, pod: sdk.PodInfo) -> bool:
+        """Wait for possible victims, and for any pod of lower priority in the same namespace."""
+        if pod.namespace == cycle.pod.namespace:
+            return pod.priority < cycle.pod.priority
+        return self.targets(cycle, pod.namespace, pod.priority)
+
+    # explanations
+
+    def describe_victims(self, cycle: sdk.Cycle) -> str:
+        """Name the pods that `targets` accepts."""
+        demand: Demand | None = cycle.data[self.name]
+        if demand is not None and demand.guaranteed:
+            return "pod of an ElasticQuota that uses more than its min"
+        where = "a namespace without an ElasticQuota" if demand is None else f"namespace {cycle.pod.namespace}"
+        return f"{super().describe_victims(cycle)} in {where}"
+
+    def facts(self, survey: sdk.Survey, why: Callable[[list[int]], str]) -> Iterable[str]:
+        """Name the quota and the amounts."""
+        del why
+        demand = survey.cycle.data.get(self.name)
+        return () if demand is None else explain.facts(self._ledger, survey.pod.namespace, demand)
+
+    def suggest(self, survey: sdk.Survey) -> Iterable[sdk.Suggestion]:
+        """Suggest a larger quota."""
+        demand = survey.cycle.data.get(self.name)
+        return () if demand is None else explain.suggestions(self._ledger, survey.pod.namespace, demand)
