@@ -1,0 +1,12 @@
+apiVersion: kubescheduler.config.k8s.io/v1
+kind: KubeSchedulerConfiguration
+profiles:
+- schedulerName: berth
+  plugins:
+    multiPoint:
+      enabled: [{name: NodeResourceTopologyMatch}]
+  pluginConfig:
+  - name: NodeResourceTopologyMatch
+    args:
+      scoringStrategy: {type: MostAllocated}
+      cacheResyncPeriodSeconds: 5
