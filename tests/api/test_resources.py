@@ -23,7 +23,9 @@ def test_each_kind_is_found_by_its_api_version_and_name() -> None:
 
 def test_cluster_wide_kinds_have_no_namespace() -> None:
     assert {resource.kind for resource in RESOURCES if not resource.namespaced} == {
-XX        "Node", "Namespace", "PersistentVolume", "PriorityClass", "StorageClass", "CSINode", "CSIDriver",
+        "RuntimeClass", "MutatingWebhookConfiguration", "ValidatingWebhookConfiguration", "MutatingAdmissionPolicy",
+        "ValidatingAdmissionPolicy", "DeviceTaintRule",
+        "Node", "Namespace", "PersistentVolume", "PriorityClass", "StorageClass", "CSINode", "CSIDriver",
         "VolumeAttachment", "ResourceSlice", "DeviceClass",
     }  # fmt: skip
 
