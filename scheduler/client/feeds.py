@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import abc
 import asyncio
-from typing import TYPE_CHECKING, Any, ClassVar, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar, Generic, Protocol, TypeVar
 from urllib.parse import urlencode
 
 import msgspec
@@ -17,7 +17,6 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
     from scheduler.api.kinds import Kind
-    from scheduler.client.transport.session import Session
 
 T = TypeVar("T")
 
@@ -68,10 +67,17 @@ class _Page(msgspec.Struct):
     items: list[msgspec.Raw] | None = None
 
 
+class Requester(Protocol):
+    """The part of an API session that feeds use."""
+
+    async def request(self, method: str, path: str, /) -> bytes:
+        """Return the body of a successful response."""
+
+
 class ApiReader:
     """Lists objects on the API server with Berth's credentials."""
 
-    def __init__(self, session: Session) -> None:
+    def __init__(self, session: Requester) -> None:
         self._session = session
 
     async def list(self, kind: Kind[T], *, on_invalid: Callable[[str], object]) -> Sequence[T]:

@@ -15,9 +15,8 @@ from scheduler.metrics.on_demand import counter, gauge
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
 
-    from scheduler.client.feeds import Feed
+    from scheduler.client.feeds import Feed, Requester
     from scheduler.client.supervise import Supervisor
-    from scheduler.client.transport.session import Session
     from scheduler.metrics.scheduler_metrics import SchedulerMetrics
 
 log = logging.getLogger(__name__)
@@ -77,7 +76,7 @@ class Polls:
 
     def start(
         self,
-        session: Session,
+        session: Requester,
         supervisor: Supervisor,
         metrics: SchedulerMetrics,
         *,
@@ -128,7 +127,8 @@ class Polls:
         value: T | None = None
         reported: tuple[str, bool] | None = None
         while True:
-            value, error = await _attempt(feed, api, value)
+            result = await _attempt(feed, api, value)
+            value, error = result
             if error:
                 failures.inc()
             else:
