@@ -66,7 +66,10 @@ class Plugin(abc.ABC):
         """
 
     def begin_simulation(self) -> None:  # noqa: B027
-        """Prepare for a simulation, in which no kubelet or controller updates objects. Called before the first pod."""
+        """Prepare for a simulation, in which no kubelet or controller updates objects.
+
+        Called once the input is in the cluster state, before the first attempt.
+        """
 
     def simulation_notes(self) -> Iterable[str]:
         """Return what the finished simulation did not model. Each text becomes a finding."""

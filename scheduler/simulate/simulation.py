@@ -124,8 +124,6 @@ class Simulation:
             hostname="simulation",
         )
         self._plugins = [plugin for each in self.scheduler.profiles.values() for plugin in each.plugins.values()]
-        for plugin in self._plugins:
-            plugin.begin_simulation()
         self._profile = next(iter(self.scheduler.profiles)) if takes_all else None
         for item in map(self.adopted, admitted(objects)):
             is_ours = isinstance(item, Pod) and item.spec.scheduler_name in self.scheduler.profiles
@@ -151,6 +149,8 @@ class Simulation:
         and AdmissionError if a rollout's template is invalid.
         """
         self.cluster.sync()
+        for plugin in self._plugins:
+            plugin.begin_simulation()
         if self.scheduler.handle is not None:
             for pod in self.cluster.list(PODS):
                 self.scheduler.handle.pod_index.on_finished(None, pod)
