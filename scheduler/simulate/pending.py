@@ -45,7 +45,8 @@ def with_reasons(scheduler: Scheduler, decisions: Iterable[PodDecision]) -> list
         name, answer = known.get(kind, ("", None))
         if answer is not None:
             helps = tuple(_retargeted(one, name, pod) for one in answer.helps)
-            answer = replace(answer, helps=helps, sentence=pod.name + answer.sentence.removeprefix(name))
+            rest = answer.sentence.removeprefix(name).replace(f" {pod.namespace}/{name} ", f" {pod.key} ")
+            answer = replace(answer, helps=helps, sentence=pod.name + rest)
         explained.append(replace(decision, why_not=answer))
     return explained
 

@@ -221,7 +221,7 @@ def _best(found: Sequence[Found], shown: int) -> list[Found]:
         change = one.change
         same_kind = sum(1 for other in kept if other.change.kind == change.kind)
         details = change.details.keys() if change.adjusts_amounts else change.details.items()
-        key = (change.kind, tuple(sorted(details)))
+        key = (frozenset(change.kind.split("+")), tuple(sorted(details)))
         if key in seen or same_kind >= (1 if change.kind in _ONCE else _PER_KIND):
             continue
         seen.add(key)
