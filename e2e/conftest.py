@@ -32,6 +32,7 @@ _NEEDS = {
     "helm": ("helm",),
     "kubectl": ("kubectl",),
     "complete_cluster": (*tools.CONTROL_PLANE, "kubectl"),
+    "gang_cluster": ("etcd", "kube-apiserver"),
     "chaos_programs": ("etcd", "kube-apiserver", "kube-controller-manager"),
     "device_cluster": ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"),
     "volcano_cluster": ("etcd", "kube-apiserver"),
