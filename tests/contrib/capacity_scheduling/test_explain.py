@@ -1,5 +1,8 @@
 """Explanations name the quota and the amounts."""
 
+from pathlib import Path
+
+from scheduler.sdk import simulate
 from tests.contrib.capacity_scheduling.quotas import cluster, quota
 from tests.contrib.preempting import member
 
@@ -47,3 +50,20 @@ def test_a_higher_priority_is_suggested_only_if_it_allows_the_eviction():
         for key in ("a/p", "free/p")
     }
     assert priorities == {"a/p": ["6"], "free/p": []}
+
+
+def test_a_pair_of_suggestions_is_listed_once():
+    rig = cluster(2)
+    rig.put(quota("a", 1, 1), member("a/p", 4))
+    kinds = [frozenset(one.kind.split("+")) for one in rig.why_not("a/p").helps]
+    assert kinds.count(frozenset({"raiseElasticQuota", "addNode"})) == 1
+
+
+def test_each_replica_is_named_in_its_own_explanation():
+    example = Path(__file__).parents[3] / "docs/examples/elastic-quotas"
+    spec = {"containers": [{"name": "app", "image": "app", "resources": {"requests": {"cpu": "7"}}}]}
+    pods = [
+        {"apiVersion": "v1", "kind": "Pod", "metadata": {"namespace": "shop", "name": name}, "spec": spec}
+        for name in ("one", "two")
+    ]
+    assert "Pod shop/two is rejected" in simulate([example, *pods])["shop/two"].why_not.sentence
