@@ -5,7 +5,8 @@ from __future__ import annotations
 import random
 import socket
 import time
-from typing import TYPE_CHECKING
+from functools import partial
+from typing import TYPE_CHECKING, cast
 
 from scheduler.assembly.declarations import STANDARD, polls_of
 from scheduler.assembly.profiles import build_profiles
@@ -37,6 +38,7 @@ if TYPE_CHECKING:
     from scheduler.cycle.journal import Journal
     from scheduler.cycle.scheduler import DecisionHook
     from scheduler.framework.handle import Factory
+    from scheduler.queue.groups import GroupQueue
 
 #: The standard kinds as client resources, and those among them that an API server need not serve.
 LOOKED_UP = tuple(map(kinds.resource_for_kind, STANDARD))
@@ -114,7 +116,7 @@ def assemble(
         clock=clock,
     )
     profiles = build_profiles(config, registry, handle, source=source)
-    queue = SchedulingQueue(
+    queue = _queue_type(state, gates)(
         profiles,
         state.nominations,
         metrics,
@@ -144,6 +146,10 @@ def assemble(
     )
     scheduler.handle = handle
     pod_index.known = lambda: [*state.pods, *scheduler.unscheduled]  # An assumed pod's later record has no node.
+    if gates.enabled("GenericWorkload"):
+        from scheduler.gangs.cycle import PodGroupCycle  # imported only when enabled
+
+        scheduler.pod_groups = PodGroupCycle(scheduler, cast("GroupQueue", queue), handle)
     if volcano is not None:
         from scheduler.volcano.runner import VolcanoRunner  # imported only when enabled
 
@@ -165,6 +171,15 @@ def start_polls(scheduler: Scheduler, session: Session, supervisor: Supervisor) 
     return polls
 
 
+def _queue_type(state: ClusterState, gates: FeatureGates) -> Callable[..., SchedulingQueue]:
+    if not gates.enabled("GenericWorkload"):
+        return SchedulingQueue
+    from scheduler.framework.pod_groups import PodGroups  # imported only when enabled
+    from scheduler.queue import groups
+
+    return partial(groups.GroupQueue, pod_groups=PodGroups(state))
+
+
 def connect(scheduler: Scheduler, source: Source, handlers: EventHandlers | None = None) -> EventHandlers:
     """Connect a scheduler to informers, creating event handlers unless `handlers` is given.
 
@@ -176,7 +191,8 @@ def connect(scheduler: Scheduler, source: Source, handlers: EventHandlers | None
     source.informer(kinds.NAMESPACES, keep=KeepPolicy.INDEX).add_handler(deferring(handlers.namespace))
     Watches(scheduler, source, handlers).start()
     # Pods come last, so that a source that delivers lists in order delivers the nodes before the first pod.
-    selection = kinds.UNFINISHED_PODS if scheduler.groups is None else None  # Finished members count in a gang.
+    has_gangs = scheduler.groups is not None or scheduler.pod_groups is not None
+    selection = None if has_gangs else kinds.UNFINISHED_PODS  # Finished members count in a gang.
     pods = source.informer(kinds.PODS, selection=selection, keep=KeepPolicy.INDEX)
     if scheduler.handle is not None:  # first, so that a new pod is queued as a member of its group
         pods.add_handler(deferring(scheduler.handle.pod_index.on_pod))

@@ -12,6 +12,8 @@ from scheduler.assembly.declarations import prepare, watched_kinds
 from scheduler.assembly.extenders import build_extenders
 from scheduler.config.errors import ConfigError, plain
 from scheduler.config.plugins import check_common_queue_sort, enabled_names, expand
+from scheduler.framework import names as plugin_names
+from scheduler.framework.group_points import GROUP_POINTS
 from scheduler.framework.interface import POINTS, Plugin
 from scheduler.framework.runtime.boundary import guard
 from scheduler.framework.runtime.profile import Profile
@@ -54,7 +56,7 @@ def build_profiles(
         plugins = _plugins(profile, path, registry, handle, source, former.get(profile.scheduler_name))
 
         def implements(name: str, point: str, plugins: Mapping[str, Plugin] = plugins) -> bool:
-            kind = POINTS.get(point)
+            kind = POINTS.get(point) or GROUP_POINTS.get(point)
             return kind is not None and isinstance(plugins.get(name), kind)
 
         with _in(source):
@@ -66,6 +68,7 @@ def build_profiles(
             plugins={name: plugin for name, plugin in plugins.items() if name in used},
             points=points.points,
             weights=points.score_weights,
+            placement_weights=points.placement_score_weights,
             percentage_of_nodes_to_score=profile.percentage_of_nodes_to_score,
             extenders=extenders,
             arguments={name: profile.args(name) for name in plugins if name in used},
@@ -98,6 +101,21 @@ def _remake(
     return lambda state: build_profiles(config, registry, replace(handle, state=state), extenders=extenders)[name]
 
 
+def _for_groups(name: str, factory: Factory, handle: Handle) -> Factory | None:
+    """Return the variant of an in-tree plugin that a feature gate for pod groups calls for, importing it only then."""
+    if factory is not IN_TREE.get(name):
+        return None
+    if name == plugin_names.DEFAULT_PREEMPTION and handle.feature_enabled("GenericWorkload"):
+        from scheduler.gangs.preemption import GroupPreemption
+
+        return GroupPreemption
+    if name == plugin_names.NODE_RESOURCES_FIT and handle.feature_enabled("TopologyAwareWorkloadScheduling"):
+        from scheduler.gangs.fit import PlacementFit
+
+        return PlacementFit
+    return None
+
+
 def _plugins(
     profile: ProfileConfig,
     path: str,
@@ -120,7 +138,7 @@ def _plugins(
             plugins[name] = known[name]
             continue
         try:
-            plugin = factory(args, handle)
+            plugin = (_for_groups(name, factory, handle) or factory)(args, handle)
             plugins[name] = plugin if factory is IN_TREE.get(name) else guard(name, plugin)
             prepare(plugins[name])
         except ValueError as exc:

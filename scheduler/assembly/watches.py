@@ -85,6 +85,7 @@ class Watches:
     def _set_status(self, key: str, error: str) -> None:
         self._store.set_error(key, error)
         self._block_profiles()
+        self._scheduler.queue.kind_changed(key)
         if CRD_FIX in error and all(kind.optional for kind in self._declared() if kind.key == key):
             log.info("The cluster does not serve %s, which is optional", key)
             return

@@ -64,6 +64,8 @@ class PodInfo(msgspec.Struct, gc=False, eq=False, kw_only=True):
     claim_statuses: tuple[PodResourceClaimStatus, ...] = ()
     """The ResourceClaims generated from templates. Unlike the spec, they differ between the pods of a shape."""
     extended_claim_status: PodExtendedResourceClaimStatus | None = None
+    group: str = ""
+    """The name of its scheduling.k8s.io PodGroup, or ""."""
     row: int = NO_ROW
 
     @property
@@ -77,6 +79,11 @@ class PodInfo(msgspec.Struct, gc=False, eq=False, kw_only=True):
     def key(self) -> str:
         """namespace/name."""
         return f"{self.namespace}/{self.name}"
+
+    @property
+    def group_key(self) -> tuple[str, str]:
+        """The namespace and name of its PodGroup."""
+        return self.namespace, self.group
 
     @property
     def reference(self) -> ObjectReference:
@@ -135,6 +142,7 @@ def pod_info(pod: Pod, shapes: ShapeTable) -> PodInfo:
         gates=tuple([gate.name for gate in spec.scheduling_gates]) if spec.scheduling_gates else (),
         claim_statuses=status.resource_claim_statuses,
         extended_claim_status=status.extended_resource_claim_status,
+        group=(spec.scheduling_group.pod_group_name or "") if spec.scheduling_group else "",
     )
 
 

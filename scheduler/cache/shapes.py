@@ -223,11 +223,11 @@ class PinnedShape(PodShape):
 
 
 def _anonymous(pod: Pod) -> Pod:
-    """Return a pod without its identity, node, labels and status, except a pending pod's resize status."""
+    """Return a pod without its identity, node, group, labels and status, except a pending pod's resize status."""
     return replace(
         pod,
         metadata=replace(pod.metadata, name="", uid="", resource_version="", labels={}),
-        spec=replace(pod.spec, node_name=""),
+        spec=replace(pod.spec, node_name="", scheduling_group=None),
         status=(_resize_of(pod) if not pod.spec.node_name else None) or PodStatus(),
     )
 
@@ -308,7 +308,6 @@ def fingerprint(pod: Pod, affinity: Affinity | None) -> bytes:
             spec.resource_claims,
             spec.host_network,
             spec.host_users,
-            spec.scheduling_group,
         )
     )
     resize = None if spec.node_name else _resize_of(pod)

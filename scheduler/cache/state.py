@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 from scheduler.cache.assumed import AssumedObjects
 from scheduler.cache.changes import Change
 from scheduler.cache.counters import Counters
+from scheduler.cache.members import GroupMembers
 from scheduler.cache.nodes import NodeTable
 from scheduler.cache.nominations import Nominations
 from scheduler.cache.objects import ObjectStore
@@ -46,6 +47,8 @@ class ClusterState:
         self.objects = ObjectStore()
         self.assumed_objects = AssumedObjects(self.objects)
         self.volumes = VolumeUse()
+        self.members = GroupMembers()
+        """The members of pod groups. Empty without the feature gate GenericWorkload."""
         self._assumed: dict[str, PodInfo] = {}
         self._namespaces: dict[str, Mapping[str, str]] = {}
         self.counters.namespace_labels = self._namespaces

@@ -59,9 +59,11 @@ class WhatIf:
         self._put(pod)
         self.steps.append((1, pod))
 
-    def undo(self) -> None:
-        """Undo all changes."""
+    def undo(self, between: Callable[[], None] | None = None) -> None:
+        """Undo all changes, calling `between` before each."""
         while self.steps:
+            if between is not None:
+                between()
             sign, pod = self.steps.pop()
             (self._take if sign > 0 else self._put)(pod)
         for name, pods in self._orders.items():

@@ -72,6 +72,7 @@ SCHEDULER_GATES: Final = frozenset(
 #: kube-scheduler's internals and not its decisions.
 SWITCHABLE_GATES: Final = frozenset(
     {
+        "GenericWorkload",
         "InterPodAffinityHostnameFastPath",
         "MatchLabelKeysInPodTopologySpread",
         "NominatedNodeNameForExpectation",
@@ -82,6 +83,7 @@ SWITCHABLE_GATES: Final = frozenset(
         "SchedulerPreQueueingHints",
         "StorageCapacityScoring",
         "TaintTolerationComparisonOperators",
+        "TopologyAwareWorkloadScheduling",
         "VolumeLimitScaling",
     }
 )

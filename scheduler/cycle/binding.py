@@ -154,7 +154,7 @@ class BindingCycle:
             reason = f"{type(exc).__name__}: {exc}"
         if reason:
             self.stop_waiting(attempt)
-            self._undo(attempt, outcome.error(f'node "{attempt.node}" changed during the attempt: {reason}'))
+            self.undo(attempt, outcome.error(f'node "{attempt.node}" changed during the attempt: {reason}'))
         return not reason
 
     def stop_waiting(self, attempt: Attempt) -> None:
@@ -244,7 +244,7 @@ class BindingCycle:
             log.exception("Binding cycle of pod %s failed", attempt.placed.key)
             failure = None if progress.bound else outcome.error(f"{type(exc).__name__}: {exc}")
         if failure is not None:
-            self._lock.call(lambda: self._undo(attempt, failure, nominated=progress.nominated))
+            self._lock.call(lambda: self.undo(attempt, failure, nominated=progress.nominated))
         elif trace is not None:
             trace.end()
 
@@ -363,7 +363,7 @@ class BindingCycle:
         self._queue.bound(entry)
         run_post_bind(profile.post_bind, attempt.cycle, attempt.node)
 
-    def _undo(self, attempt: Attempt, failure: outcome.Failure, *, nominated: bool = False) -> None:
+    def undo(self, attempt: Attempt, failure: outcome.Failure, *, nominated: bool = False) -> None:
         """Release the pod's resources, requeue it, and notify the queue (handleBindingCycleError)."""
         if attempt.on_result is not None:
             attempt.on_result(attempt, failure)

@@ -35,11 +35,11 @@ log = logging.getLogger(__name__)
 _SCHEDULED: Final = "PodScheduled"
 
 
-def after_fit_error(profile: Profile, cycle: Cycle, fit_error: FitError) -> Failure:
-    """Run the PostFilter plugins for a pod that fits on no node (RunPostFilterPlugins)."""
+def after_fit_error(profile: Profile, cycle: Cycle, fit_error: FitError, *, post_filter: bool = True) -> Failure:
+    """Run the PostFilter plugins for a pod that fits on no node, if `post_filter` is set (RunPostFilterPlugins)."""
     rejections = fit_error.rejections
     plugins, pending = frozenset(rejections.rejecting_plugins()), frozenset(rejections.pending_plugins())
-    if not profile.post_filter:
+    if not (post_filter and profile.post_filter):
         return Failure(outcome.UNSCHEDULABLE, rejections.message(), plugins, pending)
     result = run_post_filters(profile.post_filter, cycle)
     if result.code is Code.ERROR:

@@ -79,7 +79,7 @@ class FullPath:
         self._filter_timer = _Timer(self._decision, FILTER)
         with self._filter_timer:
             row = cycle.state.nodes.rows.get(cycle.pod.nominated_node_name)
-            if row is not None and self._try_nominated_node(row):
+            if row is not None and (cycle.within is None or cycle.within[row]) and self._try_nominated_node(row):
                 return None
             return self._filter_candidates()
 
@@ -152,7 +152,7 @@ class FullPath:
     def _filter_candidates(self) -> Selection:
         """Filter all nodes that PreFilter allows."""
         cycle, outcome, rows = self._cycle, self._decision.pre_filter, self._cycle.state.nodes.rows
-        allowed = None
+        allowed = cycle.within
         if outcome.names is not None:
             allowed = np.zeros(cycle.nodes.size, np.bool_)
             allowed[[rows[name] for name in outcome.names if name in rows]] = True

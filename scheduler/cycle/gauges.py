@@ -24,12 +24,10 @@ def wire(scheduler: Scheduler) -> None:
     metrics, queue, state = scheduler.metrics, scheduler.queue, scheduler.state
 
     def pending_pods() -> Values:
-        counts: dict[tuple[str, ...], float] = {(place,): count for place, count in queue.counts().items()}
-        # These two queues hold pod groups, which Berth does not schedule as groups.
-        return {**counts, ("incomplete",): 0, ("pending",): 0}
+        return {(place,): count for place, count in queue.gauges()[0].items()}
 
     def queued_entities() -> Values:
-        return {(place, "pod"): count for place, count in queue.counts().items()}
+        return queue.gauges()[1]
 
     def inflight_events() -> Values:
         counts = queue.in_flight.counts()

@@ -96,8 +96,10 @@ class EventHandlers:
             self._set_pod(new, pod)
 
     def _set_pod(self, new: Pod, pod: PodInfo) -> None:
-        groups = self._scheduler.groups
-        if groups is not None and is_terminal(new):  # Finished pods are watched only for their groups.
+        groups, pod_groups = self._scheduler.groups, self._scheduler.pod_groups
+        if pod_groups is not None and pod.group:
+            pod_groups.set_member(pod)
+        if (groups is not None or pod_groups is not None) and is_terminal(new):  # watched only for their groups
             self._pod_gone(pod.uid)
         elif pod.node_name:
             self._assigned(pod)
@@ -105,6 +107,8 @@ class EventHandlers:
             self._unassigned(pod)
         elif pod.terminating and self._state.is_assumed(pod.uid):
             self._assumed_gone(pod.uid)
+        if pod.group and pod.node_name:
+            self._queue.group_changed(pod.group_key)
         if groups is not None:
             groups.set_pod(new, pod)
 
@@ -133,6 +137,7 @@ class EventHandlers:
             self._forget_pod(uid)
 
     def _forget_pod(self, uid: str) -> None:
+        self._state.members.remove(uid)
         self._pod_gone(uid)
         if self._scheduler.groups is not None:
             self._scheduler.groups.remove_pod(uid)

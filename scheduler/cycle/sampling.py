@@ -26,7 +26,7 @@ def sample_nodes(profile: Profile, decision: Decision, order: Rows, passed: Sele
     `order` is the search order of all nodes. Nodes beyond the end of the search are marked as not evaluated.
     """
     cycle, rejections = decision.cycle, decision.rejections
-    if decision.pre_filter.names is not None:
+    if decision.pre_filter.names is not None or cycle.within is not None:
         order = order[rejections.evaluated[order]]
     candidates = len(order)
     wanted = _sample_size(profile, decision, candidates)

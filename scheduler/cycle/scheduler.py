@@ -20,6 +20,7 @@ from scheduler.cycle.binding import Attempt, BindingCycle
 from scheduler.cycle.failure import FailureHandler, after_fit_error
 from scheduler.cycle.journal import Attempted, Journal
 from scheduler.cycle.outcome import Failure
+from scheduler.cycle.profile_change import hand_over
 from scheduler.cycle.tracker import UnscheduledPods
 from scheduler.framework.cycle import Cycle
 from scheduler.framework.plugin_metrics import SAMPLED, PluginRecorder
@@ -33,7 +34,7 @@ if TYPE_CHECKING:
     from scheduler.client.events import EventRecorder
     from scheduler.client.extender.interface import Extender
     from scheduler.client.interface import Writer
-    from scheduler.cycle.group_scheduler import GroupScheduler
+    from scheduler.cycle.group_scheduler import GroupScheduler, PodGroupScheduler
     from scheduler.framework.handle import Handle
     from scheduler.framework.runtime.profile import Profile
     from scheduler.metrics.scheduler_metrics import SchedulerMetrics
@@ -138,6 +139,8 @@ class Scheduler:
         """By profile name, a hook that receives each decision before it takes effect, to decide on the same state."""
         self.groups: GroupScheduler | None = None
         """Schedules groups of pods between time slices."""
+        self.pod_groups: PodGroupScheduler | None = None
+        """Schedules kube-scheduler's own pod groups, which wait in the queue."""
 
     # the loop
 
@@ -216,7 +219,10 @@ class Scheduler:
         entry = self.queue.pop()
         if entry is None:
             return False
-        self._schedule(entry)
+        if self.pod_groups is not None and entry.pod.group:
+            self.pod_groups.schedule(entry)
+        else:
+            self._schedule(entry)
         return True
 
     def change_profile(self, profile: Profile) -> None:
@@ -248,23 +254,9 @@ class Scheduler:
         self.lock.call(self._replace_profile, profile)
 
     def _replace_profile(self, profile: Profile) -> None:
-        name = profile.name
-        previous = self.profiles[name]
-        for known, plugin in profile.plugins.items():
-            old = previous.plugins.get(known)
-            if old is not None and old is not plugin:
-                try:
-                    plugin.take_over(old)
-                except Exception:
-                    log.exception("Plugin %s failed to take over from its previous instance", known)
-                    self.metrics.plugin_errors.labels(known, "TakeOver").inc()
-        self.profiles[name] = profile
-        self._plugin_recorders[name].expect(profile)
-        removed = {plugin.name for plugin in previous.permit} - {plugin.name for plugin in profile.permit}
-        for waiting in self.waiting:
-            if waiting.pod.scheduler_name == name:
-                for plugin_name in removed.intersection(waiting.pending_plugins):
-                    waiting.allow(plugin_name)
+        previous, self.profiles[profile.name] = self.profiles[profile.name], profile
+        self._plugin_recorders[profile.name].expect(profile)
+        hand_over(previous, profile, self.waiting, self.metrics)
         self.queue.change_profile(profile)
 
     # services for plugins
@@ -289,20 +281,12 @@ class Scheduler:
     def _schedule(self, entry: QueuedPod) -> None:
         pod = entry.pod
         profile = self.profiles[pod.scheduler_name]
-        if self._skip(profile, pod):
-            self.queue.done(pod.uid)
+        if self.skip(profile, pod):
             return
         start = time.perf_counter()
         cpu = time.thread_time()
-        recorder = self._plugin_recorders[profile.name]
-        sampled = random.random() < SAMPLED
-        trace = None if self._journal is None else Trace()
-        cycle = Cycle(pod, self.state, profile.name, profile.extenders, recorder, sampled=sampled, trace=trace)
-        decision, failure = self._decide(profile, cycle)
-        self._algorithm_duration.observe(time.perf_counter() - start)
-        if decision is not None:
-            for point, code, seconds in decision.timings:
-                recorder.points[point, code].observe(seconds)
+        cycle = self.new_cycle(profile, pod)
+        decision, failure = self.decide(profile, cycle)
         unbatched = self._unbatched.get(profile.name)
         if unbatched is not None and decision is not None and decision.filtered:
             unbatched.filtering()
@@ -316,20 +300,31 @@ class Scheduler:
             cpu += self._run_shadow(cycle, decision, failure, node)
         result = failure or self.binding_cycle.reserve(profile, cycle, entry, node, start)
         failure = result if isinstance(result, Failure) else None
-        recorder.cycle_cpu.observe(time.thread_time() - cpu)
-        if self._journal is not None:
-            seconds = time.perf_counter() - start
-            try:
-                self._journal.attempted(Attempted(profile, cycle, entry, decision, failure, node, seconds))
-            except Exception:
-                log.exception("Recording the attempt of pod %s failed", pod.key)
-                self.metrics.object_errors.labels("Pod").inc()
-        if self._decided is not None:
-            self._decided(entry, decision if decision is not None and decision.begun else None, failure, node)
+        self._plugin_recorders[profile.name].cycle_cpu.observe(time.thread_time() - cpu)
+        if self._journal is not None or self._decided is not None:
+            self.record(Attempted(profile, cycle, entry, decision, failure, node, time.perf_counter() - start))
         if failure is not None:
             self.failures.handle(profile, entry, failure, start)
         self._finish(result)
         cycle.rejections = None  # break a reference cycle, which would keep large arrays until garbage collection
+
+    def new_cycle(self, profile: Profile, pod: PodInfo) -> Cycle:
+        """Return the context for an attempt."""
+        recorder, trace = self._plugin_recorders[profile.name], None if self._journal is None else Trace()
+        sampled = random.random() < SAMPLED
+        return Cycle(pod, self.state, profile.name, profile.extenders, recorder, sampled=sampled, trace=trace)
+
+    def record(self, attempt: Attempted) -> None:
+        """Pass an attempt to the journal and the decision hook, before any other decision is made."""
+        _, _, entry, decision, failure, node, _ = attempt
+        if self._journal is not None:
+            try:
+                self._journal.attempted(attempt)
+            except Exception:
+                log.exception("Recording the attempt of pod %s failed", entry.pod.key)
+                self.metrics.object_errors.labels("Pod").inc()
+        if self._decided is not None:
+            self._decided(entry, decision if decision is not None and decision.begun else None, failure, node)
 
     def _finish(self, result: Attempt | Failure) -> None:
         """Apply the changes that were deferred during the attempt, then start binding if it chose a node."""
@@ -337,10 +332,13 @@ class Scheduler:
         if isinstance(result, Attempt) and (not changed or self.binding_cycle.confirm(result)):
             self.binding_cycle.begin(result)
 
-    def _decide(self, profile: Profile, cycle: Cycle) -> tuple[Decision | None, Failure | None]:
+    def decide(
+        self, profile: Profile, cycle: Cycle, *, post_filter: bool = True
+    ) -> tuple[Decision | None, Failure | None]:
         """Run the algorithm, and PostFilter if no node fits. Return the possibly partial decision and any failure."""
         if profile.name in self.blocked:
             return None, outcome.error(self.blocked[profile.name])
+        start = time.perf_counter()
         begun: list[Decision] = []
         fit_error: FitError | None = None
         failure: Failure | None = None
@@ -352,7 +350,7 @@ class Scheduler:
             if self._checked is not None:
                 self._checked(profile, cycle.pod, begun[0])
             if fit_error is not None:
-                failure = after_fit_error(profile, cycle, fit_error)
+                failure = after_fit_error(profile, cycle, fit_error, post_filter=post_filter)
         except NoNodesError as exc:
             failure = Failure(outcome.UNSCHEDULABLE, str(exc))
         except PluginError as exc:
@@ -360,6 +358,10 @@ class Scheduler:
         except Exception as exc:
             log.exception("Cycle of pod %s failed", cycle.pod.key)
             failure = outcome.error(f"{type(exc).__name__}: {exc}")
+        self._algorithm_duration.observe(time.perf_counter() - start)
+        if begun and cycle.recorder is not None:
+            for point, code, seconds in begun[0].timings:
+                cycle.recorder.points[point, code].observe(seconds)
         return (begun[0] if begun else None), failure
 
     def _run_shadow(self, cycle: Cycle, decision: Decision | None, failure: Failure | None, node: str) -> float:
@@ -371,12 +373,14 @@ class Scheduler:
         shadow(cycle, decision, failure, node)
         return time.thread_time() - start
 
-    def _skip(self, profile: Profile, pod: PodInfo) -> bool:
-        """Return whether to skip a pod because it is being deleted or is already assumed (skipPodSchedule)."""
+    def skip(self, profile: Profile, pod: PodInfo) -> bool:
+        """End the attempt of a pod that is being deleted or is assumed; return whether it is (skipPodSchedule)."""
         if pod.terminating:
             self.failures.warn(profile, pod, f"skip schedule deleting pod: {pod.key}")
-            return True
-        return self.state.is_assumed(pod.uid)
+        elif not self.state.is_assumed(pod.uid):
+            return False
+        self.queue.done(pod.uid)
+        return True
 
     def _pick(self, decision: Decision) -> int:
         leaders = decision.leaders

@@ -47,6 +47,9 @@ def check(profile: Profile, pod: PodInfo, decision: Decision) -> None:
     copy = copy_pod(pod, rebuilt_state.shapes)
     cycle = Cycle(copy, rebuilt_state, fresh.name)
     cycle.extenders = decision.cycle.extenders.replay()
+    if (within := decision.cycle.within) is not None:
+        rows = decision.cycle.state.nodes.rows
+        cycle.within = within[[rows[rebuilt_state.nodes.name(row)] for row in range(rebuilt_state.nodes.size)]]
     try:
         algorithm.decide(fresh, copy, cycle=cycle, observe=observed.append)
     except FitError:

@@ -38,6 +38,7 @@ class Cycle:
     - `extenders`: the extender calls for the pod.
     - `bare`: whether an extender returned full node objects, which are scored as if they had no pods.
     - `trial`: the hypothetical changes currently applied to the state, if any.
+    - `within`: a mask of the rows that the pod's group is confined to, or None.
     - `trace`: the steps for the decision record, or None if recording is off.
     - `recorder`, `sampled`: the plugin metrics, if any, and whether each plugin is timed in this cycle.
     """
@@ -60,6 +61,7 @@ class Cycle:
         "state",
         "trace",
         "trial",
+        "within",
     )
 
     def __init__(
@@ -87,6 +89,7 @@ class Cycle:
         self.rivals: tuple[tuple[int, int], NominatedPods] | None = None
         self.post_filter: PostFilterOutcome | None = None
         self.trial: WhatIf | None = None
+        self.within: npt.NDArray[np.bool_] | None = None
         self.recorder = recorder
         self.sampled = sampled
         self.trace = trace

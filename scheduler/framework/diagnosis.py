@@ -41,6 +41,8 @@ class Rejections:
     def __init__(self, cycle: _Cycle) -> None:
         self.cycle = cycle
         self.live: Mask = cycle.state.nodes.live[: cycle.nodes.size]
+        if cycle.within is not None:
+            self.live = self.live & cycle.within
         self.evaluated: Mask = np.zeros(cycle.nodes.size, np.bool_)
         self.verdicts: list[tuple[_FilterPlugin, Codes]] = []
         self.overrides: dict[int, Status] = {}

@@ -72,6 +72,11 @@ class QueueContents:
             "gated": gated,
         }
 
+    def gauges(self) -> tuple[dict[str, int], dict[tuple[str, ...], int]]:
+        """Return the pods by queue, and the entities by queue and type. Two of the queues hold only group members."""
+        counts = self.counts()
+        return {**counts, "incomplete": 0, "pending": 0}, {(place, "pod"): count for place, count in counts.items()}
+
     def rejector_counts(self) -> dict[tuple[str, str], int]:
         """Count waiting pods by (rejecting plugin, profile)."""
         return dict(Counter((plugin, entry.pod.scheduler_name) for entry in self._all() for plugin in entry.rejectors))

@@ -46,3 +46,8 @@ class Incoming:
                     place, event, "pod"
                 )
             series.value += pods
+
+    def count_group(self, place: str, event: str, pods: int) -> None:
+        """Count a pod group that entered `place` with this many members."""
+        self._metrics.queue_incoming_pods.labels(place, event).inc(pods)
+        self._metrics.queue_incoming_entities.labels(place, event, "podgroup").inc()

@@ -143,13 +143,7 @@ class SchedulingQueue(Placement):
 
     def add(self, pod: PodInfo) -> None:
         """Add a new pod."""
-        now = self._clock()
-        entry = QueuedPod(pod=pod, timestamp=now, added=now)
-        if self._histories:
-            entry.history = history.QueueHistory()
-            entry.history.note(history.ADDED, now, event=incoming.UNSCHEDULED_POD_ADD.label)
-        self._nominations.add(pod, pod.nominated_node_name)
-        self._move_to_active(entry, incoming.UNSCHEDULED_POD_ADD.label, None)
+        self._move_to_active(self._new_entry(pod), incoming.UNSCHEDULED_POD_ADD.label, None)
 
     def update(self, old: PodInfo, new: PodInfo, events: Iterable[ClusterEvent]) -> None:
         """Update a waiting pod. `events` describe the changes as TargetPod events."""
@@ -188,17 +182,7 @@ class SchedulingQueue(Placement):
         try:
             if place := self.place_of(entry.name):
                 raise ValueError(f"Pod {entry.pod.key} is already present in the {place} queue")
-            if entry.rejectors:
-                self._note_rejectors(entry)
-                entry.rejections += 1
-                entry.errors = 0
-            else:
-                entry.errors += 1
-            entry.timestamp = self._clock()
-            entry.backoff_until = None
-            entry.flushed = False
-            entry.flushed_at = 0.0
-            note(entry, history.FAILED, entry.timestamp, plugin=",".join(sorted(entry.rejectors)))
+            self._count_failure(entry)
             self._requeue(entry, self._in_flight_strategy(entry), incoming.SCHEDULE_ATTEMPT_FAILURE)
         finally:
             self._in_flight.done(entry.pod.uid)
@@ -286,6 +270,12 @@ class SchedulingQueue(Placement):
                     self._store_if_gated(entry, event.label, None)
         self.move_all(event, None, OfProfile(profile.name), only=concerned)
 
+    def group_changed(self, key: tuple[str, str]) -> None:
+        """Handle a change to a PodGroup or to a bound member. This queue has no groups."""
+
+    def kind_changed(self, key: str) -> None:
+        """Handle a watched kind becoming synced or failing. Only a queue with pod groups depends on one."""
+
     def flush_backoff(self) -> None:
         """Activate the pods whose backoff has expired. Called once a second."""
         for entry in self._backoff.pop_finished():
@@ -307,6 +297,28 @@ class SchedulingQueue(Placement):
                 note(entry, history.FLUSHED, now, event=event, queue=place)
         if late:
             self._in_flight.observe(incoming.UNSCHEDULABLE_TIMEOUT, None, None)
+
+    def _new_entry(self, pod: PodInfo) -> QueuedPod:
+        now = self._clock()
+        entry = QueuedPod(pod=pod, timestamp=now, added=now)
+        if self._histories:
+            entry.history = history.QueueHistory()
+            entry.history.note(history.ADDED, now, event=incoming.UNSCHEDULED_POD_ADD.label)
+        self._nominations.add(pod, pod.nominated_node_name)
+        return entry
+
+    def _count_failure(self, entry: QueuedPod) -> None:
+        if entry.rejectors:
+            self._note_rejectors(entry)
+            entry.rejections += 1
+            entry.errors = 0
+        else:
+            entry.errors += 1
+        entry.timestamp = self._clock()
+        entry.backoff_until = None
+        entry.flushed = False
+        entry.flushed_at = 0.0
+        note(entry, history.FAILED, entry.timestamp, plugin=",".join(sorted(entry.rejectors)))
 
     def _renew(self, entry: QueuedPod, pod: PodInfo) -> None:
         node = pod.nominated_node_name

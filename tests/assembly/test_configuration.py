@@ -78,8 +78,10 @@ def test_all_plugins_include_those_in_tree():
 
 
 def test_gates_that_berth_does_not_have_are_refused():
-    with pytest.raises(FeatureGateError, match="not supported by Berth: GenericWorkload=true; `berth config features`"):
-        supported_gates(["GenericWorkload=true"])
+    with pytest.raises(
+        FeatureGateError, match="not supported by Berth: DRAListTypeAttributes=true; `berth config features`"
+    ):
+        supported_gates(["DRAListTypeAttributes=true"])
 
 
 def test_gates_that_make_no_difference_are_taken_with_their_warnings():

@@ -91,8 +91,10 @@ def test_all_beta_switches_beta_gates_that_are_not_named():
 
 
 def test_unsupported_lists_gates_that_would_change_decisions():
-    gates = FeatureGates.parse("GenericWorkload=true,InterPodAffinityHostnameFastPath=true,OpenAPIEnums=false")
-    assert gates.unsupported() == ["GenericWorkload=true"]
+    gates = FeatureGates.parse(
+        "GenericWorkload=true,PodGroupPreemptionPolicy=true,InterPodAffinityHostnameFastPath=true,OpenAPIEnums=false"
+    )
+    assert gates.unsupported() == ["PodGroupPreemptionPolicy=true"]
     assert FeatureGates().unsupported() == []
 
 
@@ -139,5 +141,5 @@ def test_the_listing_has_each_gate_of_the_scheduler_with_stage_default_and_use()
     lines = FeatureGates.parse("OpportunisticBatching=false").listing().splitlines()
     assert len(lines) == len(SCHEDULER_GATES)
     assert "OpportunisticBatching=false (BETA - default=true)" in lines
-    assert "GenericWorkload=false (BETA - default=false) default only" in lines
+    assert "PodGroupPreemptionPolicy=false (ALPHA - default=false) default only" in lines
     assert "DynamicResourceAllocation=true (GA - default=true) locked" in lines

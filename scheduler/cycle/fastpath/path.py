@@ -31,6 +31,7 @@ class Fallback(StrEnum):
     NOMINATED_PODS = "nominated_pods"
     NO_SCORE_PLUGINS = "no_score_plugins"
     NO_PLAN = "no_plan"
+    PLACEMENT = "placement"
     PRE_FILTER_CHANGED = "pre_filter_changed"
     FILTER_MAY_FAIL = "filter_may_fail"
     PRE_SCORE_CHANGED = "pre_score_changed"
@@ -87,6 +88,8 @@ def _why_ineligible(profile: Profile, cycle: Cycle, *, details: bool) -> Fallbac
         return Fallback.DETAILS
     if cycle.extenders:
         return Fallback.EXTENDERS
+    if cycle.within is not None:
+        return Fallback.PLACEMENT
     if len(cycle.state.nominations) or cycle.pod.nominated_node_name in cycle.state.nodes.rows:
         return Fallback.NOMINATED_PODS
     return None if profile.score else Fallback.NO_SCORE_PLUGINS

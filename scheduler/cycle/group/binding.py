@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import abc
 import asyncio
 import logging
 import time
@@ -29,18 +30,17 @@ log = logging.getLogger(__name__)
 _INTERRUPTED: Final = outcome.error("the binding cycle of the pod's group was interrupted")
 
 
-class GroupBinding:
-    """Binds reserved gangs, and reports their failures to `retries`."""
+class GangBinding(abc.ABC):
+    """Binds reserved gangs. A subclass decides what follows a failure."""
 
-    def __init__(self, scheduler: Scheduler, retries: Retries) -> None:
+    def __init__(self, scheduler: Scheduler) -> None:
         self._scheduler = scheduler
         self._cycle = scheduler.binding_cycle
-        self._retries = retries
         self._preparing: dict[str, asyncio.Future[Failure | None]] = {}
         """By group, the result of the gang that is in Permit or PreBind. Later members wait for it."""
 
-    def begin(self, group: str, reserved: Sequence[Attempt]) -> None:
-        """Start binding pods together."""
+    def begin(self, group: str, reserved: Sequence[Attempt], *, leads: bool = True) -> None:
+        """Start binding pods together. If they lead, later members of the group wait for their PreBind."""
         on_result = partial(self._on_result, group)
         attempts = [replace(attempt, on_result=on_result) for attempt in reserved]
         flights = [self._cycle.pre_flight(attempt) for attempt in attempts]
@@ -49,9 +49,10 @@ class GroupBinding:
                 self._cycle.bind_now(attempt)
             return
         earlier = self._preparing.get(group)
-        if earlier is None:
+        leads = leads and earlier is None
+        if leads:
             self._preparing[group] = asyncio.get_running_loop().create_future()
-        self._scheduler.spawn_binding(self._run(group, attempts, flights, earlier))
+        self._scheduler.spawn_binding(self._run(group, attempts, flights, earlier, leads=leads))
 
     def release(self, attempts: Sequence[Attempt]) -> None:
         """Undo the reservations of pods that will not be bound, and offer their resources to the queue."""
@@ -66,6 +67,8 @@ class GroupBinding:
         attempts: list[Attempt],
         flights: list[PreFlight | None],
         earlier: asyncio.Future[Failure | None] | None,
+        *,
+        leads: bool,
     ) -> None:
         failure: Failure | None = _INTERRUPTED
         progress = Progress()
@@ -75,7 +78,7 @@ class GroupBinding:
         finally:
             if failure is not None:
                 self._scheduler.lock.call(self._abandon, group, attempts, failure, progress)
-            if earlier is None:
+            if leads:
                 self._preparing.pop(group).set_result(failure)
         if failure is None:
             await asyncio.gather(*(self._cycle.run(attempt, BIND_NOW) for attempt in attempts))
@@ -108,6 +111,22 @@ class GroupBinding:
             if attempt.node not in state.nodes:
                 return outcome.error(f'member {attempt.placed.key}: node "{attempt.node}" was deleted')
         return None
+
+    @abc.abstractmethod
+    def _abandon(self, group: str, attempts: list[Attempt], failure: Failure, progress: Progress) -> None:
+        """Roll back members of which none was bound."""
+
+    @abc.abstractmethod
+    def _on_result(self, group: str, attempt: Attempt, failure: Failure | None) -> None:
+        """Handle the result of one member's bind."""
+
+
+class GroupBinding(GangBinding):
+    """Binds gangs that are not in the queue, and reports their failures to `retries`."""
+
+    def __init__(self, scheduler: Scheduler, retries: Retries) -> None:
+        super().__init__(scheduler)
+        self._retries = retries
 
     def _abandon(self, group: str, attempts: list[Attempt], failure: Failure, progress: Progress) -> None:
         self.release(attempts)

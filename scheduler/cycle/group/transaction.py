@@ -49,10 +49,18 @@ class Plan(msgspec.Struct, frozen=True):
 class Workspace:
     """A context manager that starts transactions and restores the state on exit, after which `plan` is complete.
 
-    The profile's own nominations are hidden meanwhile, because the search decides about those pods again.
+    With `hide_nominations`, the profile's own nominations are hidden, for a search that decides about all its pods.
     """
 
-    def __init__(self, state: ClusterState, profile: Profile, participants: Iterable[Participant] = ()) -> None:
+    def __init__(
+        self,
+        state: ClusterState,
+        profile: Profile,
+        participants: Iterable[Participant] = (),
+        *,
+        hide_nominations: bool = True,
+    ) -> None:
+        self._hide_nominations = hide_nominations
         self.state = state
         self.plan = Plan(profile)
         self.participants = [*participants, *(p for p in profile.plugins.values() if isinstance(p, Participant))]
@@ -61,7 +69,7 @@ class Workspace:
 
     def __enter__(self) -> Self:
         nominations = self.state.nominations
-        for node in nominations.nodes():
+        for node in nominations.nodes() if self._hide_nominations else ():
             for pod in nominations.on_node(node):
                 if pod.scheduler_name == self.plan.profile.name:
                     nominations.remove(pod.uid)

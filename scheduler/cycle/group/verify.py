@@ -27,6 +27,18 @@ def verify(profile: Profile, cycle: Cycle, node: str, *, refilter: bool, skip: f
     nominated = [pod for pod in competing_nominations(cycle, node) if pod.scheduler_name != profile.name]
     if (shortage := _shortage(cycle, row, nominated)) or not refilter:
         return shortage
+    return _filter(profile, cycle, node, nominated, skip)
+
+
+def filter_node(profile: Profile, cycle: Cycle, node: str) -> str:
+    """Run PreFilter and Filter in a new cycle on one node, with all nominated pods. Return the rejection, or ""."""
+    if node not in cycle.state.nodes:
+        return "the node was deleted"
+    return _filter(profile, cycle, node, competing_nominations(cycle, node), frozenset())
+
+
+def _filter(profile: Profile, cycle: Cycle, node: str, nominated: list[PodInfo], skip: frozenset[str]) -> str:
+    state, row = cycle.state, cycle.state.nodes.rows[node]
     result = run_pre_filters(profile.pre_filter, cycle, profile.caches.of(cycle.shape))
     if result.status is not None:
         return result.status.message

@@ -4,6 +4,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
+from scheduler.framework.group_points import (
+    PlacementFeasiblePlugin,
+    PlacementGeneratePlugin,
+    PlacementScorePlugin,
+    PodGroupPostFilterPlugin,
+)
 from scheduler.framework.interface import (
     BindPlugin,
     EnqueueExtensions,
@@ -52,6 +58,7 @@ class Profile:
         percentage_of_nodes_to_score: int | None = None,
         extenders: Sequence[Extender] = (),
         arguments: Mapping[str, Any] | None = None,
+        placement_weights: Mapping[str, int] | None = None,
     ) -> None:
         self.name = name
         self.arguments = dict(arguments or {})
@@ -76,6 +83,13 @@ class Profile:
         self.pre_bind = at("preBind", PreBindPlugin)
         self.bind = at("bind", BindPlugin)
         self.post_bind = at("postBind", PostBindPlugin)
+        self.placement_feasible = [p for p in self.plugins.values() if isinstance(p, PlacementFeasiblePlugin)]
+        self.placement_generate = at("placementGenerate", PlacementGeneratePlugin)
+        self.placement_score: list[tuple[PlacementScorePlugin, int]] = [
+            (plugin, (placement_weights or {}).get(plugin.name, 1))
+            for plugin in at("placementScore", PlacementScorePlugin)
+        ]
+        self.pod_group_post_filter = at("podGroupPostFilter", PodGroupPostFilterPlugin)
         self.enqueue_extensions = [p for p in self.plugins.values() if isinstance(p, EnqueueExtensions)]
         deciding: list[Plugin] = [
             *self.pre_filter,

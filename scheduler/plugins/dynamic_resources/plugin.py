@@ -16,6 +16,7 @@ from scheduler.devices.state import devices_of
 from scheduler.framework import names
 from scheduler.framework.arithmetic import normalize
 from scheduler.framework.group import GroupPostFilter
+from scheduler.framework.group_points import GroupPostFilterResult, PodGroupPostFilterPlugin
 from scheduler.framework.handle import Handle
 from scheduler.framework.interface import (
     EnqueueExtensions,
@@ -52,6 +53,7 @@ if TYPE_CHECKING:
     from scheduler.cache.shapes import PodShape
     from scheduler.framework.cycle import Cycle
     from scheduler.framework.events import EventHint
+    from scheduler.framework.group_points import FailedGroup
     from scheduler.framework.interface import Codes, Scores
 
 NAME: Final = names.DYNAMIC_RESOURCES
@@ -78,11 +80,12 @@ class DynamicResources(
     PreBindPlugin,
     EnqueueExtensions,
     GroupPostFilter,
+    PodGroupPostFilterPlugin,
 ):
     """Source: pkg/scheduler/framework/plugins/dynamicresources/dynamicresources.go.
 
     With `for_groups`, pods share a claim that is still being allocated, and a failed binding cycle keeps its
-    reservations until `group_post_filter`.
+    reservations until `group_post_filter`. The same applies to members of kube-scheduler's pod groups.
     """
 
     name = NAME
@@ -107,6 +110,8 @@ class DynamicResources(
         assert args.binding_timeout is not None
         self._objects = handle.state.objects
         self._for_groups = for_groups
+        self._pod_groups = handle.feature_enabled("GenericWorkload")
+        self._placements = handle.feature_enabled("TopologyAwareWorkloadScheduling")
         self._budgets = Budgets(args.filter_timeout.seconds)
         self._binding_timeout = args.binding_timeout.seconds
         self._holds = Holds(handle)
@@ -203,6 +208,22 @@ class DynamicResources(
             if (reserved := consumers(claim)) and reserved <= waiting.keys():
                 self._cleanup.give_up(claim, [waiting[uid] for uid in reserved])
 
+    def pod_group_post_filter(self, failed: FailedGroup) -> GroupPostFilterResult:
+        """Also give up the allocations that keep members off nodes, unless the group is confined to a placement."""
+        self.group_post_filter(failed.pods)
+        if self._placements and failed.group.spec.scheduling_constraints is not None:
+            return GroupPostFilterResult(unschedulable())
+        for cycle in failed.cycles:
+            attempt: Attempt | None = cycle.data.get(NAME)
+            if attempt is None:
+                continue
+            for claim in attempt.evaluation.unusable.values():
+                if claim.status.allocation is not None and not consumers(claim):
+                    self._cleanup.give_up(claim, [cycle.pod])
+            if (leftover := attempt.evaluation.demand.leftover) is not None:
+                self._cleanup.give_up(leftover, [cycle.pod])
+        return GroupPostFilterResult(unschedulable("deallocation and deletion of ResourceClaims completed"))
+
     def score(self, cycle: Cycle, nodes: NodeView) -> Scores:
         """Score nodes by the `firstAvailable` alternatives that they offer. Raises PluginError without PreFilter."""
         if NAME not in cycle.data:
@@ -264,8 +285,8 @@ class DynamicResources(
             if not reservation.started:
                 self._holds.leave(hold)
             elif not reservation.finished:
-                self._cleanup.after_failure(hold, cycle.pod, keep_reservation=self._for_groups)
-            elif not self._for_groups:
+                self._cleanup.after_failure(hold, cycle.pod, keep_reservation=self._is_member(cycle.pod))
+            elif not self._is_member(cycle.pod):
                 self._cleanup.after_failure(self._holds.join(hold.claim), cycle.pod, keep_reservation=False)
 
     def pre_bind_pre_flight(self, cycle: Cycle, node: str) -> Status | None:
@@ -297,13 +318,16 @@ class DynamicResources(
         return DeviceHints(self._objects).events()
 
     def _evaluate(self, cycle: Cycle) -> Evaluation | None:
-        demand = demand_of(cycle.pod, cycle.state.objects, share_holds=self._for_groups)
+        demand = demand_of(cycle.pod, cycle.state.objects, share_holds=self._is_member(cycle.pod))
         if demand is None:
             return None
         return Evaluation(cycle.pod, demand, cycle.state, self._budgets, self._binding_timeout)
 
+    def _is_member(self, pod: PodInfo) -> bool:
+        return self._for_groups or (self._pod_groups and bool(pod.group))
+
     def _note_rejection(self, cycle: Cycle) -> None:
-        if not self._for_groups:  # Groups are not in the queue.
+        if not self._is_member(cycle.pod):  # Groups are retried without events.
             self._holds.note_rejection(cycle.pod.key)
 
 

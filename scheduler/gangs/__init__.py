@@ -1,0 +1,1 @@
+"""kube-scheduler's pod groups. Imported only with the feature gate GenericWorkload."""

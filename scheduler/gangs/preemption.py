@@ -1,0 +1,192 @@
+"""DefaultPreemption with pod groups, as preemptors and as victims.
+
+Source: pkg/scheduler/framework/preemption/podgrouppreemption.go and plugins/defaultpreemption/default_preemption.go.
+"""
+
+from __future__ import annotations
+
+import time
+from functools import partial
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+
+from scheduler.api.pod_groups import POD_GROUPS, WRITES
+from scheduler.concurrency.suspension import checkpoint
+from scheduler.framework.group_points import GroupPostFilterResult, PodGroupPostFilterPlugin
+from scheduler.framework.interface import Eviction
+from scheduler.framework.pod_groups import PodGroups
+from scheduler.framework.runtime.batch_filter import by_amounts_only
+from scheduler.framework.runtime.filtering import competing_nominations, try_row
+from scheduler.framework.status import Code, PluginError, Status, error, unresolvable, unschedulable
+from scheduler.gangs.victims import remove, reprieve, units_below
+from scheduler.metrics.pod_groups import group_metrics
+from scheduler.plugins.defaultpreemption import messages
+from scheduler.plugins.defaultpreemption.backoff import BACKING_OFF
+from scheduler.plugins.defaultpreemption.candidates import DryRun, candidates_wanted
+from scheduler.plugins.defaultpreemption.eligibility import NEVER
+from scheduler.plugins.defaultpreemption.executor import Executor
+from scheduler.plugins.defaultpreemption.outcomes import Tried
+from scheduler.plugins.defaultpreemption.plugin import DefaultPreemption
+from scheduler.plugins.defaultpreemption.preview import PreemptionPreview
+from scheduler.plugins.defaultpreemption.victims import NO_VICTIMS
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from scheduler.cache.pods import PodInfo
+    from scheduler.config.args.default_preemption import DefaultPreemptionArgs
+    from scheduler.framework.cycle import Cycle
+    from scheduler.framework.diagnosis import Rejections
+    from scheduler.framework.group_points import Assignment, FailedGroup
+    from scheduler.framework.handle import Handle
+    from scheduler.framework.interface import Plugin
+    from scheduler.gangs.victims import Unit, Victims
+    from scheduler.plugins.defaultpreemption.candidates import Rows
+
+_TYPE: Final = "podgroup"
+_NOT_ALONE: Final = "a member does not preempt on its own; see the condition of its PodGroup."
+_HELD: Final = unresolvable("waiting for the preemption for this pod group to be finished")
+
+
+class _GroupExecutor(Executor):
+    preemptor_type = _TYPE
+
+    def observe(self, eviction: Eviction) -> None:
+        """Record the number of victims."""
+        group_metrics(self._handle.metrics).preemption_victims.labels().observe(len(eviction.victims))
+
+
+class _UnitDryRun(DryRun):
+    """A single pod's dry run, in which members of groups are victims in units."""
+
+    def _outcomes(self, rows: Rows) -> Tried:
+        state = self._cycle.state
+        if not any(pod.group for row in rows.tolist() for pod in state.pods.on_node(state.nodes.name(row))):
+            return super()._outcomes(rows)
+        return Tried.of([self._select(row) for row in rows.tolist()])
+
+    def _select(self, row: int) -> Eviction | Status:
+        cycle, state = self._cycle, self._cycle.state
+        node = state.nodes.name(row)
+        units = units_below(cycle.pod.priority, state.pods.on_node(node), state, self._now)
+        if not units:
+            return NO_VICTIMS
+        with state.what_if() as trial:
+            verdict = partial(self._filters.verdict, row)
+            rejection = partial(try_row, cycle, trial, competing_nominations(cycle, node), row, verdict)
+            remove(units, trial)
+            if (status := rejection()) is not None:
+                return status
+            victims = reprieve(units, self._budgets, trial, lambda _unit: rejection() is None)
+        if not victims.pods:
+            return error(messages.no_victim_needed(node))
+        return Eviction(node, victims.pods, victims.violations)
+
+
+class GroupPreemption(DefaultPreemption, PodGroupPostFilterPlugin):
+    """Makes room for a whole group anywhere in the cluster, and evicts groups according to their disruption mode."""
+
+    watches = (*DefaultPreemption.watches, POD_GROUPS)
+    writes = (*DefaultPreemption.writes, *WRITES)
+
+    def __init__(self, args: DefaultPreemptionArgs, handle: Handle) -> None:
+        super().__init__(args, handle)
+        self._state = handle.state
+        self._groups = PodGroups(handle.state)
+        self._group_metrics = group_metrics(handle.metrics)
+        self._group_executor = _GroupExecutor(handle, asynchronous=self._asynchronous)
+
+    def take_over(self, former: Plugin) -> None:
+        """Keep the groups' evictions in flight too."""
+        super().take_over(former)
+        if isinstance(former, GroupPreemption):
+            self._group_executor = former._group_executor
+
+    def pre_enqueue(self, pod: PodInfo) -> Status | None:
+        """Gate a preemptor, or a member of one, until its victims are deleted."""
+        if not pod.group:
+            return super().pre_enqueue(pod)
+        group = self._groups.last_known(pod.group_key)
+        return _HELD if group is not None and self._group_executor.holds(group.metadata.uid) else None
+
+    def preview(self, cycle: Cycle, rejections: Rejections) -> PreemptionPreview:
+        """Predict the preemption for a pod that has no group."""
+        if cycle.pod.group:
+            return PreemptionPreview(message=messages.prefixed(_NOT_ALONE), ineligible=_NOT_ALONE)
+        return super().preview(cycle, rejections)
+
+    def _dry_run(self, cycle: Cycle, rejections: Rejections, rows: Rows, now: float) -> DryRun:
+        kind = _UnitDryRun if len(cycle.state.members) else DryRun
+        dry_run = kind(cycle, rejections, self._budgets.current(), now, self._orders)
+        dry_run.run(rows, candidates_wanted(self._args, len(rows)))
+        return dry_run
+
+    def pod_group_post_filter(self, failed: FailedGroup) -> GroupPostFilterResult:
+        """Start evictions and return Success with the members' nodes, or return why preemption does not help."""
+        try:
+            result = self._preempt_for(failed)
+        except PluginError as exc:
+            result = GroupPostFilterResult(error(str(exc)))
+        code, message = result.status.code, f"pod group preemption: {result.status.message}"
+        self._group_metrics.preemption_attempts.labels(str(code)).inc()
+        if code is Code.ERROR:
+            raise PluginError(message)
+        return result._replace(status=Status(code, (message,)))
+
+    def _preempt_for(self, failed: FailedGroup) -> GroupPostFilterResult:
+        group, nominations = failed.group, self._state.nominations
+        if any(pod.preemption_policy == "Never" for pod in failed.pods):
+            return GroupPostFilterResult(unschedulable(NEVER))
+        # The queue's nominations are used because a member's status may not show the latest one yet.
+        nominated = {pod.uid: nominations.node_of(pod.uid) for pod in failed.pods}
+        residents = (pod for node in set(nominated.values()) for pod in self._state.pods.on_node(node))
+        leaving = [pod for pod in residents if pod.terminating and pod.preempted]
+        if units_below(group.priority, leaving, self._state, 0.0):
+            return GroupPostFilterResult(Status(Code.SUCCESS, ("ongoing preemption on nominated nodes",)), nominated)
+        start = time.perf_counter()
+        found = self._select(failed)
+        code = found.code if isinstance(found, Status) else Code.SUCCESS
+        self._group_metrics.evaluation_duration.labels(_TYPE, str(code)).observe(time.perf_counter() - start)
+        return GroupPostFilterResult(found) if isinstance(found, Status) else self._evict(failed, *found)
+
+    def _select(self, failed: FailedGroup) -> tuple[Sequence[Assignment], Victims] | Status:
+        """Place the group without any pod of lower priority, then keep the pods that this placement has room for."""
+        state = self._state
+        pods = (pod for row in state.nodes.order.rows().tolist() for pod in state.pods.on_node(state.nodes.name(row)))
+        units = units_below(failed.group.priority, pods, state, time.time())
+        if not units:
+            return unresolvable("No preemption victims found for incoming preemptor")
+        with state.what_if() as trial:
+            remove(units, trial)
+            status, assignments = failed.search_again()
+            if status is not None:
+                trial.undo(checkpoint)
+                return status
+            nodes = {node for _, node in assignments}
+            is_local = all(by_amounts_only(cycle.filters) for cycle, _ in assignments)
+
+            def fits(unit: Unit) -> bool:
+                unrelated = not any(pod.node_name in nodes or pod.shape.terms.required_anti for pod in unit.pods)
+                return (is_local and unrelated) or failed.fits(assignments)
+
+            victims = reprieve(units, self._budgets.current(), trial, fits)
+            trial.undo(checkpoint)
+        return assignments, victims
+
+    def _evict(self, failed: FailedGroup, assignments: Sequence[Assignment], victims: Victims) -> GroupPostFilterResult:
+        # A member with the group's UID stands for the group: evictions name that UID, and activate the member.
+        preemptor = replace(failed.pods[0], uid=failed.group.metadata.uid)
+        if self._backoff.applies_to(preemptor):
+            self._backoff.pause(preemptor)
+            return GroupPostFilterResult(unschedulable(BACKING_OFF))
+        nodes = {node for _, node in assignments}
+        if watched := next((pod.node_name for pod in victims.pods if pod.node_name in nodes), ""):
+            self._backoff.record(preemptor, Eviction(watched, victims.pods))
+        self._group_executor.start(preemptor, Eviction("cluster", victims.pods, victims.violations))
+        if victims.disruptions:
+            self._group_metrics.disruptions.labels(_TYPE).observe(victims.disruptions)
+        if victims.violations:
+            self._group_metrics.budget_violations.labels(_TYPE).inc(victims.violations)
+        status = Status(Code.SUCCESS, (f"found a placement for podgroup, preempting {len(victims.pods)} victims",))
+        return GroupPostFilterResult(status, {cycle.pod.uid: node for cycle, node in assignments}, victims.pods)

@@ -1,0 +1,46 @@
+"""Devices for members of kube-scheduler's pod groups."""
+
+from scheduler.devices.usage import HOLDS
+from tests.fakes.devices import ClaimAccess, allocated, claim, device_class, gpus, resource_slice, user
+from tests.gangs.rig import GangRig, machine, member
+
+
+class GpuRig(ClaimAccess, GangRig):
+    def __init__(self, *counts):
+        super().__init__()
+        self.put(*(machine(f"n{index}", 8) for index in range(len(counts))))
+        self.store(device_class(), *(resource_slice(f"n{index}", gpus(count)) for index, count in enumerate(counts)))
+
+    def gpu_gang(self, name, size, shared=""):
+        self.group(name, size)
+        for own in (f"{name}-{index}" for index in range(size)):
+            self.put(user(own, shared or own, builder=member(own)))
+            self.store(claim(shared or own))
+
+
+async def test_a_gang_that_does_not_fit_leaves_its_devices_to_the_next():
+    rig = GpuRig(2, 1)
+    rig.gpu_gang("a", 4)
+    rig.gpu_gang("b", 3)
+    await rig.run()
+    assert set(rig.bound()) == {"b-0", "b-1", "b-2"}
+    assert len({device for index in range(3) for device in rig.devices(f"b-{index}")}) == 3
+    assert ([rig.devices(f"a-{index}") for index in range(4)], list(rig.state.objects.all(HOLDS))) == ([[]] * 4, [])
+
+
+async def test_a_peers_allocation_of_the_same_claim_is_no_conflict():
+    rig = GpuRig(1, 1)
+    rig.gpu_gang("g", 3, shared="all")
+    await rig.step()
+    assert set(rig.bound().values()) == {rig.devices("all")[0].partition("/")[0]}
+    assert (sorted(rig.consumers("all")), rig.notes()) == (["g-0", "g-1", "g-2"], [])
+
+
+async def test_an_allocation_that_keeps_the_gang_off_its_nodes_is_given_up():
+    rig = GpuRig(1, 1)
+    rig.gpu_gang("g", 2, shared="all")
+    rig.store(claim("all", status=allocated("n0", "gpu-0", users=())))
+    rig.put(machine("n0", 8).taint("repair"))
+    await rig.run()
+    await rig.retry()
+    assert rig.bound() == {"g-0": "n1", "g-1": "n1"}
