@@ -1,0 +1,32 @@
+"""The plugin API for data that is fetched in the background. See docs/plugin-feeds.md.
+
+- `Feed` says how to fetch data, with `ApiReader` for kinds that cannot be watched. `handle.polls.of(feed)` returns its
+  `Poll`, which runs while an enabled plugin has it in `polls`.
+- `proxy_for(url)` returns the proxy that the environment sets for a URL, or None.
+- `Secret` holds a credential in a plugin's arguments.
+- `counter` and `gauge` add a plugin's own metrics to `handle.metrics`.
+- `milli_value` and `quantity_value` parse quantities, rounding up, and raise `QuantityError`.
+"""
+
+from scheduler.api.amount import QuantityError
+from scheduler.api.quantity import milli_value
+from scheduler.api.quantity import value as quantity_value
+from scheduler.client.feeds import ApiReader, Feed, FeedError
+from scheduler.client.polling import Poll
+from scheduler.client.proxies import proxy_for
+from scheduler.config.secret import Secret
+from scheduler.metrics.on_demand import counter, gauge
+
+__all__ = [
+    "ApiReader",
+    "Feed",
+    "FeedError",
+    "Poll",
+    "QuantityError",
+    "Secret",
+    "counter",
+    "gauge",
+    "milli_value",
+    "proxy_for",
+    "quantity_value",
+]
