@@ -5,6 +5,8 @@ from __future__ import annotations
 import time
 from typing import TYPE_CHECKING, Final
 
+from msgspec.structs import replace
+
 from scheduler.api.selectors import EVERYTHING, Selector
 from scheduler.assembly.skew import ClusterVersion
 from scheduler.explain.cluster_view import node_pods, nodes_view, overview
@@ -129,7 +131,10 @@ class LiveDecisions:
         if pod is not None and pod.uid == decision.summary.uid:
             evaluator = Evaluator(self._scheduler, self._clock)
             tell = Differences(self._scheduler.state, evaluator.profile_for(pod), pod)
-        return contrast(decision, other, tell=tell)
+        found = contrast(decision, other, tell=tell)
+        if found is None or tell is None:
+            return found
+        return replace(found, notes=tell.notes(decision.feasible, found.node, found.other))
 
     async def evaluate(self, namespace: str, name: str) -> Evaluation | None:
         """Evaluate a pod against the current cluster state."""

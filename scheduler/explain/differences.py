@@ -10,6 +10,7 @@ from scheduler.framework.explain.interface import ScoreExplainer, ScorePair
 if TYPE_CHECKING:
     from scheduler.cache.pods import PodInfo
     from scheduler.cache.state import ClusterState
+    from scheduler.explain.views import Feasible
     from scheduler.framework.runtime.profile import Profile
 
 
@@ -26,7 +27,21 @@ class Differences:
 
     def __call__(self, plugin: str, node: str, other: str, raw: tuple[int, int]) -> str:
         """Return the cause of the difference, or "" if it is unknown. `raw` has the plugin's score for each node."""
-        rows = self._state.nodes.rows
+        return self._ask("describe_scores", plugin, (node, other), raw)
+
+    def notes(self, feasible: Feasible, node: str, other: str) -> tuple[str, ...]:
+        """Return each plugin's note on its scores for two nodes, if both were scored."""
+        if node not in feasible.names or other not in feasible.names:
+            return ()
+        one, two = feasible.names.index(node), feasible.names.index(other)
+        return tuple(
+            f"{column.plugin}: {note}"
+            for column in feasible.columns
+            if (note := self._ask("score_note", column.plugin, (node, other), (column.raw[one], column.raw[two])))
+        )
+
+    def _ask(self, method: str, plugin: str, nodes: tuple[str, str], raw: tuple[int, int]) -> str:
+        rows, (node, other) = self._state.nodes.rows, nodes
         if plugin not in self._profile.plugins or node not in rows or other not in rows:
             return ""
         errors: dict[str, str] = {}
@@ -34,5 +49,5 @@ class Differences:
             explainer = explainer_of(self._profile.plugins[plugin])
             if isinstance(explainer, ScoreExplainer):
                 pair = ScorePair(self._state, self._profile, self._pod, (rows[node], rows[other]), raw)
-                return checked(explainer.describe_scores(pair), str)
+                return checked(getattr(explainer, method)(pair), str)
         return errors.get(plugin, "")

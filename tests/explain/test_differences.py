@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 import pytest
 
-from tests.builders import pod, pod_term
+from scheduler.explain.differences import Differences
+from scheduler.framework.explain.interface import ScoreExplainer, ScorePair
+from tests.builders import info, pod, pod_term, state
 from tests.explain.whynot.cluster import Cluster
 from tests.explain.whynot.descriptions import (
     ZONE,
@@ -28,3 +32,19 @@ def test_what_the_plugin_gave(plugin: str, words: str) -> None:
 
 def test_nothing_is_told_of_nodes_that_are_gone() -> None:
     assert score_difference(Cluster([sized("a")]), pod("w"), "NodeAffinity", (1, 2)) == ""
+
+
+def test_a_plugin_can_note_what_impairs_equal_scores() -> None:
+    class Blind(ScoreExplainer):
+        def describe_scores(self, pair: ScorePair) -> str:
+            return ""
+
+        def score_note(self, pair: ScorePair) -> str:
+            return f"no data, so {pair.raw}"
+
+    profile = SimpleNamespace(plugins={"Blind": Blind(), "Silent": object()})
+    columns = [SimpleNamespace(plugin=name, raw=(0, 0)) for name in profile.plugins]
+    feasible = SimpleNamespace(names=("a", "b"), columns=columns)
+    differences = Differences(state([sized("a"), sized("b"), sized("c")]), profile, info(pod("w")))
+    assert differences.notes(feasible, "a", "b") == ("Blind: no data, so (0, 0)",)
+    assert differences.notes(feasible, "a", "c") == ()

@@ -42,6 +42,7 @@ def placement(decision: Decision, compared: Sequence[NodeComparison], *, asked: 
             parts.append(Styled(one.sentence, "yellow"))
         elif index or not decision.feasible.totals:
             parts.append(Styled(f"{one.sentence}{_rank(decision, one.other)}"))
+    parts += [Styled(note, "yellow") for note in dict.fromkeys(note for one in compared for note in one.notes)]
     known = {chosen_node(decision), *(one.other for one in compared)}
     parts += [Styled(_absent(decision, name), "yellow") for name in dict.fromkeys(asked) if name not in known]
     return parts

@@ -122,7 +122,7 @@ class PluginDifference(View, frozen=True, kw_only=True):
 class NodeComparison(View, frozen=True, kw_only=True):
     """A comparison of two nodes. `lead` is in points; `parts` lists the plugins that differ, by size.
 
-    If the other node was rejected, `rejected` says why and there are no points.
+    If the other node was rejected, `rejected` says why and there are no points. `notes` say what impairs the scores.
     """
 
     node: str
@@ -131,3 +131,4 @@ class NodeComparison(View, frozen=True, kw_only=True):
     lead: int = 0
     parts: tuple[PluginDifference, ...] = ()
     rejected: Rejected | None = None
+    notes: tuple[str, ...] = ()

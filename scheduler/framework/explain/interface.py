@@ -117,6 +117,11 @@ class ScoreExplainer(abc.ABC):
     def describe_scores(self, pair: ScorePair) -> str:
         """Return why the two nodes score differently, or "" if that is unknown."""
 
+    def score_note(self, pair: ScorePair) -> str:
+        """Return what impairs the two scores, such as missing data, or "". It is shown even if they are equal."""
+        del pair
+        return ""
+
 
 class PreemptionExplainer(abc.ABC):
     """Explains what a PostFilter plugin would do."""
