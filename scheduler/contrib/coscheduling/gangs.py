@@ -87,6 +87,11 @@ class Gangs:
         partly_bound = 0 < len(gang.placed) < min_member
         return not partly_bound, created if gang.failed_at is None else gang.failed_at
 
+    def time_of(self, pod: PodInfo, first_attempt: float) -> float:
+        """Return the queue time of a pod without a PodGroup. A simulation's clock can be behind its creation."""
+        self._latest = max(self._latest, pod.created)
+        return max(first_attempt, pod.created)
+
     def mark_failed(self, key: GroupKey) -> None:
         """Put a group behind the others of its priority, and have its minResources checked again."""
         gang = self[key]

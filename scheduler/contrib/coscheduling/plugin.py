@@ -53,8 +53,7 @@ class Coscheduling(
         rank = None if key is None else self._gangs.rank(key)
         if rank is not None:
             return -pod.priority, *rank, 0.0, pod.key
-        # A simulation's clock can be behind the creation times that groups are ordered by.
-        return -pod.priority, True, max(enqueued, pod.created), enqueued, pod.key
+        return -pod.priority, True, self._gangs.time_of(pod, enqueued), enqueued, pod.key
 
     def pre_filter(self, cycle: Cycle) -> Status | None:
         """Reject a member whose group is backing off, or lacks pods or free resources."""

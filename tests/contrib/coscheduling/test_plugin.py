@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from scheduler.explain.evaluate import Evaluator
+from scheduler.explain.text import whynot
 from scheduler.sdk import Code, Cycle, simulate
 from tests.contrib.coscheduling.rig import GATE, config, group, members, node, pod
 
@@ -142,6 +143,13 @@ async def test_explanations_say_why_the_gang_waits(start):
     )
     assert explain(rig.info("lost")).why_not.sentence.endswith("its PodGroup default/missing does not exist")
     assert explain(rig.info("plain")).why_not is None
+
+
+async def test_the_text_of_an_explanation_has_the_reason_and_no_empty_suggestions(start):
+    rig = start(node("n"), group("g", 2), *members("g", 2))
+    why_not = Evaluator(rig.scheduler).explain(rig.info("g-0")).why_not
+    (line,) = whynot.parts(why_not)
+    assert "PodGroup default/g needs nodes for 2 pods at once" in line.text
 
 
 def placed(*manifests, **args):
