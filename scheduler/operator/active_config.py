@@ -111,7 +111,7 @@ class ActiveConfiguration:
         config = self._with(given)
         discard = MemoryWriter(MemoryCluster())
         handle = Handle(self._handle.state, discard, self._gates.enabled, polls=self._handle.polls)
-        handle = msgspec.structs.replace(handle, pod_index=self._handle.pod_index, clock=self._handle.clock)
+        handle = replace(handle, pod_index=self._handle.pod_index, clock=self._handle.clock)
         profile = self._build(config, handle, "")[given["schedulerName"]]
         self._handle.declarations.watch(profile, watched_kinds([profile]))
         self._handle.polls.keep(profile, polls_of([profile]))

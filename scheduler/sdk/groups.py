@@ -3,7 +3,6 @@
 from scheduler.api.amount import Quantity, QuantityError
 from scheduler.api.meta import Int32, Int64, ResourceList
 from scheduler.api.quantity import parse as parse_quantity
-from scheduler.api.quantity_display import exact_quantity
 from scheduler.api.times import parse_time
 from scheduler.framework.pod_index import GroupMember, PodIndex
 from scheduler.framework.timers import set_timer
@@ -17,7 +16,6 @@ __all__ = [
     "Quantity",
     "QuantityError",
     "ResourceList",
-    "exact_quantity",
     "keep_node",
     "parse_quantity",
     "parse_time",

@@ -1,0 +1,106 @@
+"""Coscheduling and the status operator on the real API server."""
+
+import subprocess
+import sys
+from contextlib import ExitStack
+
+import pytest
+import yaml
+
+from e2e.berth import ACCOUNT, NAMESPACE, ROOT, Berth, configuration, placements, pod
+from e2e.controlplane import wait_until
+from e2e.volcano import install_crds
+
+CRDS = ROOT / "charts/berth/scheduler-plugins/crds.yaml"
+VERSION = "scheduling.x-k8s.io/v1alpha1"
+RBAC = "rbac.authorization.k8s.io"
+PLUGINS = {
+    "multiPoint": {"enabled": [{"name": "Coscheduling"}, {"name": "CapacityScheduling"}]},
+    "queueSort": {"disabled": [{"name": "Coscheduling"}]},  # A reload cannot change the queue's order.
+}
+
+
+def cli(*args):
+    return subprocess.run([sys.executable, "-m", "scheduler", *args], capture_output=True, text=True).stdout
+
+
+def grant(api, cleanup, file):
+    """Grant the permissions that the plugins declare."""
+    common = {"apiVersion": f"{RBAC}/v1", "metadata": {"name": "coscheduling"}}
+    rules = yaml.safe_load(cli("config", "rbac", f"--config={file}"))["rbac"]["extraRules"]
+    rules.append({"apiGroups": ["scheduling.x-k8s.io"], "resources": ["elasticquotas/status"], "verbs": ["patch"]})
+    binding = {
+        "roleRef": {"apiGroup": RBAC, "kind": "ClusterRole", "name": "coscheduling"},
+        "subjects": [{"kind": "ServiceAccount", "namespace": NAMESPACE, "name": ACCOUNT}],
+    }
+    for role in ({"kind": "ClusterRole", "rules": rules}, {"kind": "ClusterRoleBinding", **binding}):
+        cleanup.callback(api.delete, api.path(api.create({**common, **role})))
+
+
+@pytest.mark.usefixtures("rights")
+def test_gangs_and_statuses_after_a_reload(control_plane, emptied, add_nodes, tmp_path):
+    api, pods = control_plane.api, f"/api/v1/namespaces/{emptied}/pods"
+    add_nodes(1, cpu="2")
+    install_crds(control_plane, CRDS)
+
+    def create(kind, name, **spec):
+        meta = {"name": name, "namespace": emptied}
+        return api.path(api.create({"apiVersion": VERSION, "kind": kind, "metadata": meta, "spec": spec}))
+
+    def member(name, cpu="1"):
+        manifest = pod(name, emptied, cpu=cpu)
+        owner = {"apiVersion": "batch/v1", "kind": "Job", "name": "job", "uid": "job", "controller": True}
+        manifest["metadata"] |= {"labels": {"scheduling.x-k8s.io/pod-group": name[0]}, "ownerReferences": [owner]}
+        api.create(manifest)
+
+    def set_phase(name, phase):
+        api.patch(f"{pods}/{name}/status", {"status": {"phase": phase}}, kind="merge")
+
+    def expect(path, **status):
+        wait_until(str(status), lambda: status.items() <= api.get(path).get("status", {}).items())
+
+    def bound():
+        return sorted(name for name, node in placements(control_plane, emptied).items() if node)
+
+    arguments = [{"name": "Coscheduling", "args": {"podGroupBackoffSeconds": 600}}]
+    enabled = {"profiles": [{"schedulerName": "berth", "plugins": PLUGINS, "pluginConfig": arguments}]}
+    file = tmp_path / "config.yaml"
+    file.write_text(yaml.safe_dump(configuration(**enabled)))
+    config = configuration()
+    with ExitStack() as cleanup:
+        grant(api, cleanup, file)
+        quota = create("ElasticQuota", "quota", min={"cpu": "9"})
+        cleanup.callback(api.delete, quota)
+        berth = cleanup.enter_context(Berth(control_plane, name="coscheduling", config=config))
+        (control_plane.directory / "coscheduling.yaml").write_text(yaml.safe_dump(config | enabled))
+        expect(quota, used={"cpu": "0"})
+
+        large = create("PodGroup", "l", minMember=3, scheduleTimeoutSeconds=600)
+        expect(large, phase="Pending")
+        for index in range(3):
+            member(f"l{index}")
+        wait_until("the rejection", lambda: "gets rejected" in str(api.list(pods)))
+        expect(large, phase="Scheduling", occupiedBy=f"{emptied}/job")
+        assert bound() == []
+
+        small = create("PodGroup", "s", minMember=2)
+        member("s0")
+        member("s1")
+        wait_until("the small gang", lambda: bound() == ["s0", "s1"])
+        set_phase("s0", "Running")
+        set_phase("s1", "Succeeded")
+        expect(small, phase="Running", running=1, succeeded=1)
+        expect(quota, used={"cpu": "1"})
+
+        api.delete(f"{pods}/s0", grace=0)
+        member("s2")
+        wait_until("the replacement", lambda: bound() == ["s1", "s2"])
+        set_phase("s2", "Succeeded")
+        expect(small, phase="Finished", succeeded=2)
+
+        output = cli(
+            "simulate", "--from-cluster", f"--kubeconfig={control_plane.kubeconfig()}", "-ojson", f"--config={file}"
+        )
+        assert f"PodGroup {emptied}/l needs nodes for 3 pods" in output
+        assert berth.stop() == 0
+        assert "Traceback" not in berth.log
