@@ -79,7 +79,11 @@ class DebianProgram(PackagedProgram):
 
     def find(self) -> Path | None:
         on_path = shutil.which(self.program)
-        return Path(on_path) if on_path else super().find()
+        if on_path:
+            return Path(on_path)
+        if super().find() is not None and not self._path.exists():  # unpacked for another program of the package
+            self._wrap()
+        return super().find()
 
     def _unpack(self) -> None:
         if shutil.which("apt-get") is None:
@@ -91,18 +95,25 @@ class DebianProgram(PackagedProgram):
         for archive in list(self._prefix.glob("*.deb")):
             self._run("dpkg-deb", "--extract", archive, self._prefix)
             archive.unlink()
+        self._wrap()
+
+    def _wrap(self) -> None:
+        """Write a script that runs the unpacked program with its libraries."""
         unpacked = next(self._prefix.glob(f"usr/*bin/{self.program}"), None)
         if unpacked is None:
             raise ToolError(f"the package {self.package} does not contain {self.program}: put it on PATH")
         libraries = os.pathsep.join(map(str, self._prefix.glob("usr/lib/*-linux-*")))
         command = shlex.join(["/usr/bin/env", f"LD_LIBRARY_PATH={libraries}", str(unpacked)])
-        self._path.write_text(f'#!/bin/sh\nexec {command} "$@"\n')
-        self._path.chmod(0o755)
+        draft = self._path.with_suffix(f".{os.getpid()}")  # another process must not see half a script
+        draft.write_text(f'#!/bin/sh\nexec {command} "$@"\n')
+        draft.chmod(0o755)
+        draft.replace(self._path)
 
 
 PACKAGED: dict[str, PackagedProgram] = {
     "haproxy": DebianProgram("haproxy", "haproxy"),
     "promtool": DebianProgram("promtool", "prometheus"),
+    "prometheus": DebianProgram("prometheus", "prometheus"),
     "actionlint": CondaProgram("actionlint", "actionlint", "1.7.12"),
     "bwrap": DebianProgram("bwrap", "bubblewrap"),
     "python-3.13": CondaProgram("python", "python", "3.13"),
