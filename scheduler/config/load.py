@@ -29,6 +29,8 @@ if TYPE_CHECKING:
 
     from scheduler.config.features import FeatureGates
 
+_FORMER_SCORER = "NodeResourcesLeastAllocated"
+"""Now part of NodeResourcesFit. scheduler-plugins' documentation still disables it, which has no effect."""
 _TYPE_FIELDS = frozenset({"apiVersion", "kind"})
 
 UNSUPPORTED_PLUGINS: Final = frozenset(
@@ -120,7 +122,7 @@ def _plugin_name_errors(profiles: Collection[Profile], known: Collection[str]) -
                 if plugin.weight < 0:
                     errors.append(invalid(f"{path}.weight", plugin.weight, "must be non-negative"))
             for j, plugin in enumerate(plugin_set.disabled):
-                if plugin.name != ALL:
+                if plugin.name not in (ALL, _FORMER_SCORER):
                     check(f"profiles[{i}].plugins.{point}.disabled[{j}].name", plugin.name, may_be_removed=True)
         for j, entry in enumerate(profile.plugin_config):
             check(f"profiles[{i}].pluginConfig[{j}].name", entry.name, may_be_removed=True)

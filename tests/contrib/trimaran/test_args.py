@@ -55,6 +55,13 @@ def test_invalid_arguments(args, message):
         configured(PACKING, **args)
 
 
+def test_the_former_scorer_may_be_disabled_as_in_upstreams_examples(tmp_path):
+    config = document(PACKING, defaultRequests={"cpu": "2000m"}, defaultRequestsMultiplier="2", targetUtilization=70)
+    config["profiles"][0]["plugins"]["score"]["disabled"] = [{"name": "NodeResourcesLeastAllocated"}]
+    (file := tmp_path / "config.yaml").write_text(yaml.safe_dump(config))
+    assert main(["config", "--config", str(file)]) == 0
+
+
 def test_credentials_are_not_shown(tmp_path, capsys):
     provider = {"type": "Prometheus", "address": "http://me:hunter2@127.0.0.1:1", "token": "hunter2"}
     config = configured(PACKING, metricProvider=provider)
