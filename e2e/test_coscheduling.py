@@ -28,7 +28,6 @@ def grant(api, cleanup, file):
     """Grant the permissions that the plugins declare."""
     common = {"apiVersion": f"{RBAC}/v1", "metadata": {"name": "coscheduling"}}
     rules = yaml.safe_load(cli("config", "rbac", f"--config={file}"))["rbac"]["extraRules"]
-    rules.append({"apiGroups": ["scheduling.x-k8s.io"], "resources": ["elasticquotas/status"], "verbs": ["patch"]})
     binding = {
         "roleRef": {"apiGroup": RBAC, "kind": "ClusterRole", "name": "coscheduling"},
         "subjects": [{"kind": "ServiceAccount", "namespace": NAMESPACE, "name": ACCOUNT}],

@@ -28,6 +28,7 @@ class CapacityScheduling(
 
     name = "CapacityScheduling"
     watches = (ELASTIC_QUOTAS, *PreemptionPlugin.watches)
+    writes = (ELASTIC_QUOTAS.allow("patch", subresource="status"), *PreemptionPlugin.writes)
     hints_see_labels = False
     least_important_first = True
 
