@@ -30,7 +30,7 @@ endif
 .DEFAULT_GOAL := help
 .PHONY: help run venv dev test check lint format types contracts unit conformance e2e tools cluster cluster-down kind \
 	bench bench-micro bench-previous sessions coverage lock manifests krew image clean \
-	test-all test-older prerequisites smoke chaos fuzz kind-down workloads
+	test-all test-older prerequisites smoke chaos fuzz kind-down workloads gangs
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "; print "usage: make TARGET [NAME=VALUE ...]\n"} \
@@ -121,6 +121,9 @@ sessions: $(VENV)/.dev ## Berth through all sessions recorded with kube-schedule
 
 workloads: $(VENV)/.dev ## SETS=300 generated sets of workloads: simulated pods against those of the real controllers
 	$(BIN)/python -m e2e.workloads --sets $(SETS) --seed $(SEED)
+
+gangs: $(VENV)/.dev ## Berth through all gang scenarios recorded with kube-scheduler
+	$(BIN)/python -m e2e.gangs check
 
 e2e: $(VENV)/.dev tools ## end to end, on the real etcd and kube-apiserver
 	$(BIN)/pytest e2e
