@@ -12,6 +12,7 @@ from scheduler.cache.pods import NO_ROW
 from scheduler.cycle import outcome
 from scheduler.cycle.algorithm import Algorithm, FitError, NoNodesError
 from scheduler.explain.decision_view import GATED, SCHEDULED, UNSCHEDULABLE, of_decision
+from scheduler.explain.places import ALONE
 from scheduler.explain.preemption import preemption
 from scheduler.explain.steps import in_one_go, in_turns
 from scheduler.explain.views import Evaluation, Summary
@@ -147,6 +148,9 @@ class Evaluator:
             made_room = preemption(profile, decision.cycle)
         if profile.extenders:
             view = replace(view, incomplete=NOT_ASKED)
+        if pod.group and (groups := self._scheduler.pod_groups) is not None:
+            note = "; ".join(filter(None, (ALONE, view.incomplete, groups.describe(pod))))
+            view = replace(view, incomplete=note)
         if pod.usage.unknown:
             view = replace(view, incomplete="the pod cannot be read, so this covers only a part of it")
         return Evaluation(time=now, decision=view, preemption=made_room)

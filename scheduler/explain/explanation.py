@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from scheduler.explain.journey import describe_state, history, steps
+from scheduler.explain.places import ALONE
 from scheduler.explain.text.ages import age
 from scheduler.explain.text.grid import Part, Styled
 from scheduler.explain.text.groups import group_parts, placement_parts
@@ -127,6 +128,8 @@ def _changed(recorded: Decision, fresh: Decision) -> str:
     if before == _FOUND and now == _FOUND:
         there, here = recorded.summary.node, chosen_node(fresh)
         return "the same node would be chosen again" if there == here else f"it would go to {here} instead of {there}"
+    if now == _FOUND and fresh.incomplete.startswith(ALONE):
+        return "there is a node for this member: it is waiting for its group"
     if now == _FOUND:
         return "there is a node for it now: it is waiting for a retry"
     if before == _FOUND:

@@ -32,7 +32,7 @@ def pending_view(scheduler: Scheduler, now: float, *, names: int = _NAMES, selec
     for entries in scheduler.queue.pending().values():
         for entry in entries:
             pod = entry.pod
-            key = (pod.scheduler_name, id(pod.shape.shared), entry.rejectors, entry.gating_plugin)
+            key = (pod.scheduler_name, id(pod.shape.shared), entry.rejectors, entry.gating_plugin, pod.group)
             if selector.matches(pod.shape.pod.metadata.labels):
                 members.setdefault(key, []).append(entry)
     groups = [_group(scheduler, entries, names) for entries in members.values()]

@@ -17,6 +17,8 @@ GATED: Final = "gated"
 IN_FLIGHT: Final = "inFlight"
 WAITING_ON_PERMIT: Final = "waitingOnPermit"
 BINDING: Final = "binding"
+ALONE: Final = "evaluated without the other members of its group"
+"""How the note on the evaluation of a pod group's member starts."""
 
 
 def queue_counts(scheduler: Scheduler) -> Mapping[str, int]:

@@ -175,14 +175,15 @@ class GroupPreemption(DefaultPreemption, PodGroupPostFilterPlugin):
         return assignments, victims
 
     def _evict(self, failed: FailedGroup, assignments: Sequence[Assignment], victims: Victims) -> GroupPostFilterResult:
-        # A member with the group's UID stands for the group: evictions name that UID, and activate the member.
-        preemptor = replace(failed.pods[0], uid=failed.group.metadata.uid)
-        if self._backoff.applies_to(preemptor):
-            self._backoff.pause(preemptor)
+        first = failed.pods[0]
+        if self._backoff.applies_to(first):
+            self._backoff.pause(first)
             return GroupPostFilterResult(unschedulable(BACKING_OFF))
         nodes = {node for _, node in assignments}
         if watched := next((pod.node_name for pod in victims.pods if pod.node_name in nodes), ""):
-            self._backoff.record(preemptor, Eviction(watched, victims.pods))
+            self._backoff.record(first, Eviction(watched, victims.pods))
+        # A member with the group's UID stands for the group: evictions name that UID, and activate the member.
+        preemptor = replace(first, uid=failed.group.metadata.uid)
         self._group_executor.start(preemptor, Eviction("cluster", victims.pods, victims.violations))
         if victims.disruptions:
             self._group_metrics.disruptions.labels(_TYPE).observe(victims.disruptions)

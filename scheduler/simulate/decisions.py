@@ -15,8 +15,9 @@ from scheduler.explain.views import WhyNot  # noqa: TC001 - msgspec resolves ann
 from scheduler.framework.status import Code, Status
 
 if TYPE_CHECKING:
-    from collections.abc import Container, Iterator
+    from collections.abc import Container, Iterator, Mapping, Sequence
 
+    from scheduler.cache.pods import PodInfo
     from scheduler.cycle.algorithm import Decision
     from scheduler.cycle.outcome import Failure
     from scheduler.queue.entry import QueuedPod
@@ -83,6 +84,17 @@ class Decisions:
             victims=victims,
             record=details,
         )
+
+    def add_group_preemption(
+        self, members: Sequence[QueuedPod], nominations: Mapping[str, str], victims: Sequence[PodInfo]
+    ) -> None:
+        """Attribute each victim of a group to the first member nominated to its node, or else to the first member."""
+        by_node = {nominations[entry.pod.uid]: entry for entry in reversed(members) if entry.pod.uid in nominations}
+        for victim in victims:
+            entry = by_node.get(victim.node_name, members[0])
+            decision = self.last[entry.name]
+            evicted = tuple(dict.fromkeys((*decision.victims, victim.key)))
+            self.last[entry.name] = replace(decision, victims=evicted, nominated_node=nominations.get(entry.pod.uid))
 
     def forget(self, name: tuple[str, str]) -> None:
         """Drop the decision on a pod that its controller deleted, unless it was placed by preempting others."""

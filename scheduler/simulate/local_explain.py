@@ -11,6 +11,7 @@ from scheduler.config.features import FeatureGates
 from scheduler.config.load import default_config
 from scheduler.explain.evaluate import Evaluator
 from scheduler.explain.explanation import SIMULATED, explain
+from scheduler.explain.places import ALONE
 from scheduler.explain.pod_view import find_pod, pod_view
 from scheduler.simulate.inputs.manifests import ManifestError
 from scheduler.simulate.simulation import Simulation
@@ -38,6 +39,9 @@ def evaluate_here(objects: Iterable[Model], namespace: str, name: str, *, asked:
             f"the cluster has no pod {namespace}/{name} that has not ended: set its namespace with -n NAMESPACE"
         )
     evaluation = Evaluator(scheduler).explain(pod)
+    if pod.group:
+        note = f"{ALONE}; see the conditions of PodGroup {pod.namespace}/{pod.group}"
+        evaluation = replace(evaluation, decision=replace(evaluation.decision, incomplete=note))
     # What it went through here, on its way in, is nothing that ever happened to it.
     view = replace(pod_view(scheduler, None, namespace, name), history=(), added="", queue="")
     return explain(view, time=evaluation.time, evaluation=evaluation, asked=asked, source=SIMULATED)

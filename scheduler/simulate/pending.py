@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from scheduler.api.owners import controller_of
 from scheduler.explain.whynot import explain
+from scheduler.framework.names import GANG_SCHEDULING
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterable
@@ -70,7 +71,7 @@ def _kind(scheduler: Scheduler, pod: PodInfo) -> Hashable:
     nominated = pod.nominated_node_name or scheduler.state.nominations.node_of(pod.uid)
     own = pod.uid if nominated else ""
     shape = scheduler.profiles[pod.scheduler_name].filtered_as(pod.shape)
-    return shape, pod.namespace, pod.scheduler_name, pod.priority, pod.preemption_policy, pod.gates, own
+    return shape, pod.namespace, pod.scheduler_name, pod.priority, pod.preemption_policy, pod.gates, pod.group, own
 
 
 def _pending(scheduler: Scheduler, decision: PodDecision) -> PodInfo | None:
@@ -78,4 +79,6 @@ def _pending(scheduler: Scheduler, decision: PodDecision) -> PodInfo | None:
         return None
     namespace, _, name = decision.pod.partition("/")
     entry = scheduler.queue.get(namespace, name)
-    return None if entry is None else entry.pod
+    if entry is None or entry.rejectors == {GANG_SCHEDULING}:  # Its message is about the group, not about nodes.
+        return None
+    return entry.pod

@@ -102,6 +102,8 @@ class Simulation:
         self._attempt: Attempt | None = None
         self._clock = _Clock()
         self._bound = -1
+        self._retried_at: tuple[int, int] | None = None
+        """The numbers of pending and placed pods when pod groups were last retried."""
         self._longest_backoff = config.pod_max_backoff_seconds
         self.cluster = JournaledCluster()
         self.findings: list[Finding] = []
@@ -123,6 +125,8 @@ class Simulation:
             clock=self._clock,
             hostname="simulation",
         )
+        if self.scheduler.pod_groups is not None:
+            self.scheduler.pod_groups.on_preemption = self._decisions.add_group_preemption
         self._plugins = [plugin for each in self.scheduler.profiles.values() for plugin in each.plugins.values()]
         self._profile = next(iter(self.scheduler.profiles)) if takes_all else None
         for item in map(self.adopted, admitted(objects)):
@@ -209,6 +213,7 @@ class Simulation:
         scheduler = self.scheduler
         total = len(scheduler.unscheduled) + len(self._held)
         most = self._decisions.attempts + _MOST_ATTEMPTS * (total + 1)
+        self._retried_at = None
         # Past the limit, only a gang that is at Permit gets to finish its round.
         while self._decisions.attempts < most + (total if scheduler.waiting else 0):
             if scheduler.schedule_next():
@@ -259,8 +264,17 @@ class Simulation:
     def _backoff_over(self) -> bool:
         """Let the pods be tried again that something may have helped; whether there are any."""
         queue = self.scheduler.queue
-        if not any(entry.rejectors for entry in queue.pending()["backoff"]):
+        rejected = [entry.pod for entry in queue.pending()["backoff"] if entry.rejectors]
+        if not rejected:
             return False
+        if self.scheduler.pod_groups is not None and all(pod.group for pod in rejected):
+            # A group backs off whether or not anything has changed.
+            before, self._retried_at = (
+                self._retried_at,
+                (len(self.scheduler.unscheduled), len(self.scheduler.state.pods)),
+            )
+            if before == self._retried_at:
+                return False
         self._clock.time += self._longest_backoff + 1
         queue.flush_backoff()
         return True

@@ -153,10 +153,11 @@ def read_input(namespace: argparse.Namespace, progress: Progress) -> Manifests:
 
     found = Manifests()
     if namespace.from_cluster:
+        from scheduler.assembly.configuration import supported_gates
         from scheduler.simulate.inputs.live import read_cluster
 
         found.begin("the cluster")
-        gangs = bool(namespace.volcano_confs)
+        gangs = bool(namespace.volcano_confs) or supported_gates(namespace.feature_gates)[0].enabled("GenericWorkload")
         live = asyncio.run(
             read_cluster(namespace.kubeconfig, namespace.context, progress, finished_members=gangs, creation=True)
         )

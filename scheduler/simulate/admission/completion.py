@@ -24,13 +24,18 @@ def admitted(objects: Iterable[Any]) -> list[Any]:
     priorities = Priorities(item for item in items if isinstance(item, PriorityClass))
     present = {item.metadata.name for item in items if isinstance(item, Namespace)}
     used = {item.metadata.namespace or "default" for item in items if isinstance(item, Pod)}
-    completed = (_complete(item, priorities) if isinstance(item, Pod) else item for item in items)
+    completed = ((_complete if isinstance(item, Pod) else _complete_other)(item, priorities) for item in items)
     return [*map(new_namespace, sorted(used - present)), *completed]
 
 
 def new_namespace(name: str) -> Namespace:
     """Return a namespace with the label that the API server adds."""
     return Namespace(metadata=ObjectMeta(name=name, labels={"kubernetes.io/metadata.name": name}))
+
+
+def _complete_other(item: Any, priorities: Priorities) -> Any:
+    is_pod_group = type(item).__name__ == "podgroups.v1beta1.scheduling.k8s.io"
+    return priorities.resolved_group(item) if is_pod_group and is_enabled("Priority") else item
 
 
 def _complete(pod: Pod, priorities: Priorities) -> Pod:

@@ -4,16 +4,19 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
+from scheduler.api.resources import resource_of
+
 if TYPE_CHECKING:
     from scheduler.api.objects import PersistentVolumeClaim, Pod
+    from scheduler.api.resources import CustomObject
 
 
 class AdmissionError(ValueError):
     """Invalid input: the message names the pod or claim and its field."""
 
-    def __init__(self, pod: Pod | PersistentVolumeClaim, field: str, detail: str) -> None:
+    def __init__(self, pod: Pod | PersistentVolumeClaim | CustomObject, field: str, detail: str) -> None:
         meta = pod.metadata
-        super().__init__(f"{type(pod).__name__} {meta.namespace or 'default'}/{meta.name}: {field}: {detail}")
+        super().__init__(f"{resource_of(type(pod)).kind} {meta.namespace or 'default'}/{meta.name}: {field}: {detail}")
         self.pod = pod
         self.reason = f"{field}: {detail}"
 

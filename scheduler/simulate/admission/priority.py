@@ -6,12 +6,16 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
+from scheduler.api.decode import decode_as
+from scheduler.api.kinds import manifest_of
 from scheduler.simulate.admission.errors import AdmissionError
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
+    from scheduler.api.meta import Model
     from scheduler.api.objects import Pod, PriorityClass
+    from scheduler.api.resources import CustomObject
 
 _SYSTEM_PRIORITIES: Final = {"system-cluster-critical": 2_000_000_000, "system-node-critical": 2_000_001_000}
 
@@ -26,17 +30,10 @@ class Priorities:
 
     def resolved(self, pod: Pod) -> Pod:
         """The Pod with the priority and preemption policy of its class. Raises AdmissionError if there is none."""
-        name = pod.spec.priority_class_name
-        found = self._classes.get(name) if name else self._default
-        if found is not None:
-            name, priority, policy = found.metadata.name, found.value, found.preemption_policy
-        elif not name:
+        found = self._class_of(pod, pod.spec.priority_class_name)
+        if found is None:
             return pod
-        elif name in _SYSTEM_PRIORITIES:
-            priority, policy = _SYSTEM_PRIORITIES[name], None
-        else:
-            detail = f"no PriorityClass with name {name} was found; add it to the input, or set spec.priority"
-            raise AdmissionError(pod, "spec.priorityClassName", detail)
+        name, priority, policy = found
         spec = replace(
             pod.spec,
             priority=priority,
@@ -44,3 +41,24 @@ class Priorities:
             preemption_policy=pod.spec.preemption_policy or policy,
         )
         return replace(pod, spec=spec)
+
+    def resolved_group(self, group: CustomObject) -> Model:
+        """A PodGroup with the priority of its class, unless it has one. Raises AdmissionError like `resolved`."""
+        manifest = manifest_of(group)
+        spec = manifest.get("spec")
+        if not isinstance(spec, dict) or spec.get("priority") is not None:
+            return group
+        found = self._class_of(group, str(spec.get("priorityClassName") or ""))
+        return group if found is None else decode_as(type(group), {**manifest, "spec": {**spec, "priority": found[1]}})
+
+    def _class_of(self, item: Pod | CustomObject, name: str) -> tuple[str, int, str | None] | None:
+        """Return the name, value and preemption policy of the named or the default class, if there is one."""
+        found = self._classes.get(name) if name else self._default
+        if found is not None:
+            return found.metadata.name, found.value, found.preemption_policy
+        if not name:
+            return None
+        if name in _SYSTEM_PRIORITIES:
+            return name, _SYSTEM_PRIORITIES[name], None
+        detail = f"no PriorityClass with name {name} was found; add it to the input, or set spec.priority"
+        raise AdmissionError(item, "spec.priorityClassName", detail)

@@ -207,7 +207,7 @@ def _shows_devices(item: Model) -> bool:
 
 
 def _is_relevant(pod: Pod) -> bool:
-    return not is_terminal(pod) or GROUP_ANNOTATION in pod.metadata.annotations
+    return not is_terminal(pod) or GROUP_ANNOTATION in pod.metadata.annotations or bool(pod.spec.scheduling_group)
 
 
 def _missing_right(resource: kinds.Resource[Any], refusal: str) -> str:

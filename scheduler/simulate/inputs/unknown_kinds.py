@@ -21,6 +21,7 @@ _EFFECTS: Final = {
     "PodGroup": "gang scheduling of its pods is not simulated",
     "Workload": "gang scheduling and queueing of its pods are not simulated",
 }
+_NEEDS_GATE: Final = "its pods are treated as plain pods; to schedule gangs, add --feature-gates GenericWorkload=true"
 _HARMLESS_KINDS: Final = frozenset(
     (
         *("PodTemplate", "ControllerRevision", "ServiceAccount", "ServiceCIDR"),
@@ -53,6 +54,8 @@ def effect_of(value: dict[str, Any]) -> tuple[FindingKind, str] | None:
         return None
     if kind in _HARMLESS_KINDS or group.endswith(".volcano.sh"):  # see ignored_groups
         return None
+    if api_version == "scheduling.k8s.io/v1beta1" and kind in ("PodGroup", "Workload"):
+        return (FindingKind.NOT_SIMULATED, _NEEDS_GATE) if kind == "PodGroup" else None  # Workloads are templates.
     if group == "kustomize.config.k8s.io":
         return FindingKind.NOT_SIMULATED, KUSTOMIZATION
     has_pods = _has_containers(value.get("spec"))

@@ -44,3 +44,13 @@ async def test_an_allocation_that_keeps_the_gang_off_its_nodes_is_given_up():
     await rig.run()
     await rig.retry()
     assert rig.bound() == {"g-0": "n1", "g-1": "n1"}
+
+
+async def test_a_gang_of_which_no_member_was_tried_gets_kube_schedulers_error():
+    rig = GpuRig(1)
+    rig.group("g", 2)
+    rig.put(member("g-0").on("n0"), member("g-1"))
+    rig.delete(member("g-0"))
+    await rig.run()
+    message = 'error in "DynamicResources" PodGroupPostFilter plugins: not found'
+    assert (rig.verdict("g"), rig.where("g-1")) == (("False", "SchedulerError", message), "gated")
