@@ -4,8 +4,9 @@ from importlib import import_module
 from typing import TYPE_CHECKING
 
 from scheduler.api.kinds import Kind, Permission, built_in
-from scheduler.api.meta import ObjectMeta, ObjectReference
+from scheduler.api.meta import Int32, Int64, ObjectMeta, ObjectReference
 from scheduler.api.objects import Node, Pod
+from scheduler.api.times import parse_time
 from scheduler.assembly.errors import ManifestError
 from scheduler.cache.changes import Change
 from scheduler.cache.nodes import NodeView
@@ -90,6 +91,8 @@ __all__ = [
     "FilterExplainer",
     "FilterPlugin",
     "Handle",
+    "Int32",
+    "Int64",
     "Kind",
     "ManifestError",
     "Node",
@@ -142,6 +145,7 @@ __all__ = [
     "error",
     "invalid",
     "normalize",
+    "parse_time",
     "simulate",
     "unresolvable",
     "unschedulable",

@@ -5,12 +5,8 @@
 - `proxy_for(url)` returns the proxy that the environment sets for a URL, or None.
 - `Secret` holds a credential in a plugin's arguments.
 - `counter` and `gauge` add a plugin's own metrics to `handle.metrics`.
-- `milli_value` and `quantity_value` parse quantities, rounding up, and raise `QuantityError`.
 """
 
-from scheduler.api.amount import QuantityError
-from scheduler.api.quantity import milli_value
-from scheduler.api.quantity import value as quantity_value
 from scheduler.client.feeds import ApiReader, Feed, FeedError
 from scheduler.client.polling import Poll
 from scheduler.client.proxies import proxy_for
@@ -22,11 +18,8 @@ __all__ = [
     "Feed",
     "FeedError",
     "Poll",
-    "QuantityError",
     "Secret",
     "counter",
     "gauge",
-    "milli_value",
     "proxy_for",
-    "quantity_value",
 ]

@@ -1,8 +1,9 @@
 """Quantities, resource names and QoS classes, for plugins.
 
 - `parse_quantity("1.5Gi")` returns a `Quantity`, or raises `QuantityError`. It has `value()` and `milli_value()`, both
-  rounded up, and supports `+`, `-` and comparisons.
-- `QuantityText` annotates a quantity in a msgspec struct, where a JSON number is then accepted too.
+  rounded up, and supports `+`, `-` and comparisons. `quantity_value(text)` and `milli_value(text)` are shortcuts.
+- `QuantityText` annotates a quantity in a msgspec struct, where a JSON number is then accepted too. `ResourceList`
+  annotates a map of them.
 - `exact_quantity(resource, amount)` formats milli-CPU, bytes or a count.
 - `Container` is an entry of `pod.spec.containers` or `init_containers`. Its requests and limits are texts.
 - `is_native(name)` and `is_huge_pages(name)` classify resource names.
@@ -12,10 +13,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Literal
 
-from scheduler.api.meta import QuantityText
+from scheduler.api.meta import QuantityText, ResourceList
 from scheduler.api.pod import Container
-from scheduler.api.quantity import Quantity, QuantityError
+from scheduler.api.quantity import Quantity, QuantityError, milli_value
 from scheduler.api.quantity import parse as parse_quantity
+from scheduler.api.quantity import value as quantity_value
 from scheduler.api.quantity_display import exact_quantity
 from scheduler.api.resource_names import CPU, MEMORY, is_huge_pages, is_native, is_pod_level
 
@@ -29,11 +31,14 @@ __all__ = [
     "Quantity",
     "QuantityError",
     "QuantityText",
+    "ResourceList",
     "exact_quantity",
     "is_huge_pages",
     "is_native",
+    "milli_value",
     "parse_quantity",
     "qos_class",
+    "quantity_value",
 ]
 
 QosClass = Literal["Guaranteed", "Burstable", "BestEffort"]

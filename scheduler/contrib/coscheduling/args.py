@@ -1,7 +1,6 @@
 """The arguments of Coscheduling (scheduler-plugins, apis/config/v1 and apis/config/validation)."""
 
-from scheduler.sdk import FeatureGates, FieldError, PluginArgs, invalid
-from scheduler.sdk.groups import Int32, Int64
+from scheduler.sdk import FeatureGates, FieldError, Int32, Int64, PluginArgs, invalid
 
 
 class CoschedulingArgs(PluginArgs, frozen=True):

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final
 
 from scheduler.contrib.coscheduling.pod_group import LABEL, POD_GROUPS, GroupKey, PodGroup
-from scheduler.sdk.groups import parse_time
+from scheduler.sdk import parse_time
 
 if TYPE_CHECKING:
     from scheduler.sdk import Handle, PodInfo

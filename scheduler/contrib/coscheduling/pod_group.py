@@ -4,8 +4,8 @@ from typing import Final
 
 import msgspec
 
-from scheduler.sdk import Kind, ObjectMeta
-from scheduler.sdk.groups import Int32, ResourceList
+from scheduler.sdk import Int32, Kind, ObjectMeta
+from scheduler.sdk.resources import ResourceList
 
 LABEL: Final = "scheduling.x-k8s.io/pod-group"
 

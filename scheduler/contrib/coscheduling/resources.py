@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 
 from scheduler.sdk import NodeView, PluginError
-from scheduler.sdk.groups import Quantity, QuantityError, parse_quantity
+from scheduler.sdk.resources import Quantity, QuantityError, parse_quantity
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping

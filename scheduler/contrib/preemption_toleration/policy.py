@@ -7,7 +7,7 @@ import re
 from functools import lru_cache
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from scheduler.sdk.preemption import parse_time
+from scheduler.sdk import parse_time
 
 if TYPE_CHECKING:
     from scheduler.sdk import ObjectMeta, PodInfo

@@ -11,7 +11,8 @@ import msgspec
 from msgspec.structs import force_setattr, replace
 
 from scheduler import sdk
-from scheduler.sdk.background import QuantityError, Secret, milli_value
+from scheduler.sdk.background import Secret
+from scheduler.sdk.resources import QuantityError, milli_value
 
 METRICS_SERVER: Final = "KubernetesMetricsServer"
 PROMETHEUS: Final = "Prometheus"

@@ -17,7 +17,8 @@ from scheduler.contrib.trimaran.metrics_api import NODE_METRICS, MetricsApi, rep
 from scheduler.contrib.trimaran.prometheus import DEFAULT_ADDRESS, Prometheus
 from scheduler.contrib.trimaran.report import Report
 from scheduler.contrib.trimaran.watcher import Watcher
-from scheduler.sdk.background import QuantityError, Secret, gauge
+from scheduler.sdk.background import Secret, gauge
+from scheduler.sdk.resources import QuantityError
 
 if TYPE_CHECKING:
     from scheduler.contrib.trimaran.args import TrimaranArgs

@@ -11,7 +11,7 @@ import numpy.typing as npt
 
 from scheduler import sdk
 from scheduler.contrib.trimaran.report import Load
-from scheduler.sdk.background import QuantityError, milli_value, quantity_value
+from scheduler.sdk.resources import QuantityError, milli_value, quantity_value
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable

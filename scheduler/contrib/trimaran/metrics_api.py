@@ -13,7 +13,8 @@ import msgspec
 
 from scheduler import sdk
 from scheduler.contrib.trimaran.report import MAX_AGE, Load, LoadFeed, Report
-from scheduler.sdk.background import FeedError, milli_value, quantity_value
+from scheduler.sdk.background import FeedError
+from scheduler.sdk.resources import milli_value, quantity_value
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable

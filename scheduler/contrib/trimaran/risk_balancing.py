@@ -10,7 +10,7 @@ import numpy as np
 from scheduler import sdk
 from scheduler.contrib.trimaran.base import LoadPlugin
 from scheduler.contrib.trimaran.columns import ratio
-from scheduler.sdk.background import milli_value, quantity_value
+from scheduler.sdk.resources import milli_value, quantity_value
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -8,7 +8,7 @@ import numpy as np
 
 from scheduler.contrib.trimaran.base import LoadPlugin, rounded
 from scheduler.contrib.trimaran.columns import ratio
-from scheduler.sdk.background import milli_value
+from scheduler.sdk.resources import milli_value
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
