@@ -151,7 +151,7 @@ class PodGroupCycle:
 
     def _post_filter(self, profile: Profile, search: GroupSearch) -> GroupPostFilterResult:
         """Run the plugins in order until one succeeds or returns UnschedulableAndUnresolvable."""
-        start, reasons, result = time.perf_counter(), [], None
+        start, reasons, result = time.perf_counter(), list[str](), None
         for plugin in profile.pod_group_post_filter:
             try:
                 found = plugin.pod_group_post_filter(search)

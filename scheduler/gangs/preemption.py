@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from scheduler.api.pod_groups import POD_GROUPS, WRITES
+from scheduler.api.pod_groups import POD_GROUPS
 from scheduler.concurrency.suspension import checkpoint
 from scheduler.framework.group_points import GroupPostFilterResult, PodGroupPostFilterPlugin
 from scheduler.framework.interface import Eviction
@@ -46,6 +46,10 @@ if TYPE_CHECKING:
 
 _TYPE: Final = "podgroup"
 _NOT_ALONE: Final = "a member does not preempt on its own; see the condition of its PodGroup."
+_SLOW: Final = 0.25
+"""Seconds from which a fruitless search is not repeated in every attempt."""
+_PAUSE: Final = 4.0
+"""Slow fruitless searches together take at most one part in this many of the scheduler's time."""
 _HELD: Final = unresolvable("waiting for the preemption for this pod group to be finished")
 
 
@@ -88,11 +92,13 @@ class GroupPreemption(DefaultPreemption, PodGroupPostFilterPlugin):
     """Makes room for a whole group anywhere in the cluster, and evicts groups according to their disruption mode."""
 
     watches = (*DefaultPreemption.watches, POD_GROUPS)
-    writes = (*DefaultPreemption.writes, *WRITES)
 
     def __init__(self, args: DefaultPreemptionArgs, handle: Handle) -> None:
         super().__init__(args, handle)
         self._state = handle.state
+        self._clock = handle.clock
+        self._fruitless: dict[tuple[str, int, int], tuple[float, Status]] = {}
+        """By UID, minCount and number of pending members: until when a slow search's rejection stands."""
         self._groups = PodGroups(handle.state)
         self._group_metrics = group_metrics(handle.metrics)
         self._group_executor = _GroupExecutor(handle, asynchronous=self._asynchronous)
@@ -144,11 +150,23 @@ class GroupPreemption(DefaultPreemption, PodGroupPostFilterPlugin):
         leaving = [pod for pod in residents if pod.terminating and pod.preempted]
         if units_below(group.priority, leaving, self._state, 0.0):
             return GroupPostFilterResult(Status(Code.SUCCESS, ("ongoing preemption on nominated nodes",)), nominated)
+        found = self._select_if_due(failed)
+        return GroupPostFilterResult(found) if isinstance(found, Status) else self._evict(failed, *found)
+
+    def _select_if_due(self, failed: FailedGroup) -> tuple[Sequence[Assignment], Victims] | Status:
+        """Limit the searches of groups that keep failing in a large cluster, which would starve all other pods."""
+        key, now = (failed.group.metadata.uid, failed.group.min_count, len(failed.pods)), self._clock()
+        self._fruitless = {known: entry for known, entry in self._fruitless.items() if entry[0] > now}
+        if key in self._fruitless:
+            return self._fruitless[key][1]
         start = time.perf_counter()
         found = self._select(failed)
+        seconds = time.perf_counter() - start
         code = found.code if isinstance(found, Status) else Code.SUCCESS
-        self._group_metrics.evaluation_duration.labels(_TYPE, str(code)).observe(time.perf_counter() - start)
-        return GroupPostFilterResult(found) if isinstance(found, Status) else self._evict(failed, *found)
+        self._group_metrics.evaluation_duration.labels(_TYPE, str(code)).observe(seconds)
+        if isinstance(found, Status) and found.rejected and seconds >= _SLOW:
+            self._fruitless[key] = self._clock() + _PAUSE * seconds * (len(self._fruitless) + 1), found
+        return found
 
     def _select(self, failed: FailedGroup) -> tuple[Sequence[Assignment], Victims] | Status:
         """Place the group without any pod of lower priority, then keep the pods that this placement has room for."""

@@ -120,7 +120,7 @@ class GroupSearch:
         # Decisions can only be recorded as they are made, so the chosen placement is repeated with the same ties.
         repeat = record and len(placements) > 1
         seed = self._random.getrandbits(64)
-        results = []
+        results: list[Result] = []
         for placement in placements:
             start = time.perf_counter()
             result = self._in(placement, record=record and not repeat, seed=seed)

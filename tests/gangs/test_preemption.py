@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from scheduler.client.memory import MemoryWriter
+from scheduler.gangs import preemption
 from tests.builders import pod_term
 from tests.gangs.rig import IN_ONE_RACK, TOGETHER, GangRig, machine, member, members, plain
 
@@ -48,6 +49,23 @@ async def test_nothing_is_evicted_for_a_gang_that_would_still_not_fit():
         "deallocation and deletion of ResourceClaims completed, "
         "pod group preemption: minCount (2) cannot be satisfied: 1 scheduled, 0 remaining"
     )
+
+
+async def test_a_slow_fruitless_search_is_paused_until_the_group_changes(monkeypatch):
+    monkeypatch.setattr(preemption, "_SLOW", 0.0)
+    monkeypatch.setattr(preemption, "_PAUSE", float("inf"))
+    rig = GangRig()
+    rig.group("train", 2, priority=9)
+    rig.put(machine("a"), plain("x").on("a"), *members("train", 2, 9))
+    await rig.run()
+    verdict = rig.verdict("train")
+    await rig.retry()
+    labels = {"preemptor": "podgroup", "result": "Unschedulable"}
+    assert rig.sample("scheduler_preemption_evaluation_duration_seconds_count", **labels) == 1
+    assert rig.verdict("train") == verdict
+    rig.group("train", 1, priority=9)
+    await rig.retry()
+    assert "x" not in rig.bound()
 
 
 async def test_a_gang_with_policy_never_evicts_nothing():
