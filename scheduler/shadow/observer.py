@@ -168,6 +168,11 @@ class Observer(EventHandlers):
         """Report an attempt that agrees in the current state, or open a difference. `node` is "" for a refusal."""
         pod, start = attempt.pod, time.perf_counter()
         profile = self._profiles[pod.scheduler_name]
+        if pod.group and self._scheduler.pod_groups is not None:
+            # Its node was chosen together with those of its peers, and perhaps within one domain.
+            log.info("Pod %s was not compared: it belongs to a pod group", pod.key)
+            self._tally.failed += 1
+            return
         if needs_devices(pod.shape, self._state.objects):
             # The claims are written before the bind. They would leave only the other scheduler's node to choose.
             log.info("Pod %s was not compared: it needs devices", pod.key)

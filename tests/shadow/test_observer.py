@@ -28,8 +28,8 @@ if TYPE_CHECKING:
 class World:
     """A cluster with another scheduler, played by the test, and an observer."""
 
-    def __init__(self) -> None:
-        gates = FeatureGates()
+    def __init__(self, *gate_values: str) -> None:
+        gates = FeatureGates.parse(*gate_values)
         config = default_profiles(default_config(feature_gates=gates), ["other"])
         self.seen: list[Observation] = []
         self.tally = Tally(["other"], on_add=self.seen.append)
@@ -96,6 +96,14 @@ def test_a_pod_with_devices_is_not_counted_as_agreement(world: World) -> None:
     world.cluster.put(claim("a", status=allocated("n2", "gpu-0", users=["a"])))
     world.cluster.put(user("a").scheduler("other").build())
     world.bind("a", "n2")
+    assert (world.outcomes, world.tally.failed, len(world.state.pods)) == ([], 1, 1)
+
+
+def test_a_member_of_a_pod_group_is_not_compared() -> None:
+    world = World("GenericWorkload=true")
+    world.begin(node("n1").capacity(cpu="4"))
+    world.cluster.put(pod("a").scheduler("other").set("spec.schedulingGroup", {"podGroupName": "g"}).build())
+    world.bind("a", "n1")
     assert (world.outcomes, world.tally.failed, len(world.state.pods)) == ([], 1, 1)
 
 
