@@ -137,8 +137,8 @@ class EventHandlers:
             self._forget_pod(uid)
 
     def _forget_pod(self, uid: str) -> None:
-        self._state.members.remove(uid)
         self._pod_gone(uid)
+        self._state.members.remove(uid)  # As in kube-scheduler, the queue still counts it.
         if self._scheduler.groups is not None:
             self._scheduler.groups.remove_pod(uid)
 

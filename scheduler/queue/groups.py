@@ -107,7 +107,8 @@ class GroupQueue(SchedulingQueue):
             super().update(old, new, events)
             return
         self._renew(group.members[name], new)
-        self._review(group, "UnscheduledPodUpdate", group.members[name])
+        if group.place == _GATED:
+            self._review(group, "UnscheduledPodUpdate", group.members[name])
 
     def add_unschedulable(self, entry: QueuedPod) -> None:
         """Requeue a pod after a failed attempt."""
@@ -141,11 +142,14 @@ class GroupQueue(SchedulingQueue):
     # cluster events and timers
 
     def group_changed(self, key: GroupKey) -> None:
-        """Check a group again after its PodGroup, or a member that is not in the queue, changed."""
-        if (group := self._groups.get(key)) is not None:
+        """Handle a change to a PodGroup or a bound member. A group that was admitted stays so until its attempt."""
+        group = self._groups.get(key)
+        if group is None:
+            return
+        if group.place == _GATED or self._pod_groups.absence(key):
             self._review(group, _GROUP_CHANGE)
-            if group.place == _ACTIVE and group.timestamp and self._pod_groups.is_partial(key):
-                self._move(group, _ACTIVE, _GROUP_CHANGE)
+        elif group.place == _ACTIVE and group.timestamp and self._pod_groups.is_partial(key):
+            self._move(group, _ACTIVE, _GROUP_CHANGE)
 
     def kind_changed(self, key: str) -> None:
         """Check all groups again if PodGroups became readable or unreadable."""
@@ -166,10 +170,13 @@ class GroupQueue(SchedulingQueue):
         super().move_all(event, old, new, only=only)
 
     def flush_unschedulable(self) -> None:
-        """Also check the gated groups again."""
+        """Also check the groups that have been gated for too long."""
         super().flush_unschedulable()
-        for group in [group for group in self._groups.values() if group.place == _GATED]:
-            self._review(group, incoming.UNSCHEDULABLE_TIMEOUT.label)
+        now = self._clock()
+        for group in list(self._groups.values()):
+            if group.place == _GATED and max(group.timestamp, group.flushed_at) < now - self.longest_unschedulable:
+                group.flushed_at = now
+                self._review(group, incoming.UNSCHEDULABLE_TIMEOUT.label)
 
     # contents
 

@@ -30,6 +30,15 @@ async def test_a_lower_min_count_admits_the_gang():
     assert len(rig.bound()) == 2
 
 
+def test_a_higher_min_count_does_not_gate_an_admitted_group():
+    rig = GangRig()
+    rig.group("train", 1)
+    rig.put(member("train-0"))
+    rig.group("train", 2)
+    rig.put(member("train-0").label(updated="yes"))
+    assert rig.where("train-0") == "active"
+
+
 async def test_one_gated_member_holds_back_the_group():
     rig = GangRig()
     rig.group("train", 1)
@@ -41,14 +50,16 @@ async def test_one_gated_member_holds_back_the_group():
     assert len(rig.bound()) == 2
 
 
-def test_losing_a_member_or_the_pod_group_gates_the_rest():
+async def test_losing_a_member_gates_the_rest_after_one_attempt_and_losing_the_pod_group_at_once():
     rig = GangRig()
     rig.group("train", 2)
     rig.put(*members("train", 2))
     rig.delete(member("train-0"))
+    assert rig.where("train-1") == "active"
+    await rig.run()
     assert rig.where("train-1") == "gated"
     rig.put(member("train-2"))
-    assert rig.where("train-1") == "active"
+    assert rig.where("train-1") == "backoff"
     rig.cluster.delete(GROUPS, "default", "train")
     assert rig.where("train-1") == "gated"
     rig.delete(member("train-1"))
