@@ -22,6 +22,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 BERTH, KUBE_SCHEDULER = "berth", "kube-scheduler"
+_VERBOSITY = ("-v=3", "--vmodule=resource_allocation=10")  # The latter logs the scores of placements.
 _CONFIGURATION = {"profiles": [manifests.profile()], "podInitialBackoffSeconds": 1, "podMaxBackoffSeconds": 1}
 
 
@@ -76,7 +77,7 @@ class Cluster:
         file.write_text(components.scheduler_configuration(kubeconfig, _CONFIGURATION))
         options = Options(feature_gates=dict.fromkeys(gates, True))
         arguments = components.kube_scheduler(options, file, kubeconfig, port=0)
-        return Process(name, [tools.binary(KUBE_SCHEDULER), *arguments, "-v=3"], file.with_suffix(".log"))
+        return Process(name, [tools.binary(KUBE_SCHEDULER), *arguments, *_VERBOSITY], file.with_suffix(".log"))
 
 
 @contextmanager

@@ -51,10 +51,12 @@ class Manifests:
         """Return the cluster-wide name of a scenario's node."""
         return f"{self.lane}-{name}"
 
-    def node(self, name: str, *, cpu: int, zone: str | None, rank: int) -> Object:
-        """`rank` is from 1 to 15 and unique in a scenario."""
+    def node(self, name: str, *, cpu: int, zone: str | None, rank: int, memory: int = 32) -> Object:
+        """`rank` is from 1 to 15 and unique in a scenario. `memory` is in GiB."""
         labels = {f"rank-{bit}": "set" for bit in _RANK_BITS if rank >> bit & 1}
-        return node(self.node_name(name), cpu=str(cpu), zone=zone, labels={LANE: self.lane, **labels})
+        return node(
+            self.node_name(name), cpu=str(cpu), memory=f"{memory}Gi", zone=zone, labels={LANE: self.lane, **labels}
+        )
 
     def group(
         self, name: str, *, priority: str, count: int = 0, disruption: str = "single", topology: str = ""

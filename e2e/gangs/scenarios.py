@@ -110,7 +110,8 @@ class Scenario:
         # Equal sizes would make placements tie.
         cpu = (3, 4, 5, 7, 6, 8, 9)[(number - 1) % 7] if any(self._theme.topologies) else self._random.randint(3, 5)
         zone = None if number == 4 and self._random.random() < 0.3 else "abab"[number % 4] if number < 5 else "c"
-        self._writes.append(("node", name, {"cpu": cpu, "zone": zone, "rank": self._ranks.pop()}))
+        memory = {"memory": (8, 64, 12, 128, 24, 10, 40)[(number - 1) % 7]} if any(self._theme.topologies) else {}
+        self._writes.append(("node", name, {"cpu": cpu, "zone": zone, "rank": self._ranks.pop(), **memory}))
         return name, cpu
 
     def _pod(self, **arguments: Any) -> str:
