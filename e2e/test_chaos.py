@@ -8,7 +8,7 @@ import pytest
 
 from e2e.chaos import checker
 from e2e.chaos.__main__ import main
-from e2e.chaos.history import Audit, Lease, Pod, Write
+from e2e.chaos.history import Audit, Gang, Lease, Pod, Write
 from e2e.chaos.runner import Plan, count_faults, run
 
 if TYPE_CHECKING:
@@ -28,7 +28,9 @@ def test_random_faults_cause_no_violation(tmp_path: Path):
     assert count_faults(history).total() >= 30
     assert len({record.holder for record in history if isinstance(record, Lease) and record.holder}) > 1
     assert any(isinstance(record, Write) and record.protocol == "HTTP/2" for record in history)
-    assert any(isinstance(record, Pod) and record.gang and record.node for record in history)
+    bound = {record.gang for record in history if isinstance(record, Pod) and record.node}
+    queues = {record.queue for record in history if isinstance(record, Gang) and record.name in bound}
+    assert queues == {"train", "batch", "in-tree", "coscheduling"}
     assert any(isinstance(record, Pod) and record.driver and record.node for record in history)
     assert [record for record in history if isinstance(record, Audit)][-1].gauges["pending"] == 0
 
@@ -41,3 +43,10 @@ def test_the_run_fails_with_the_fence_switched_off(tmp_path: Path, capsys: pytes
 def test_the_run_fails_if_devices_in_flight_count_as_free(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     assert main(["--no-holds", "--faults=10", "--kinds=claim-delayed", f"--output={tmp_path}"]) == 1
     assert f"{checker.DOUBLE_ALLOCATION}: " in capsys.readouterr().out
+
+
+def test_the_run_fails_if_members_are_scheduled_one_by_one(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
+    assert main(["--no-groups", "--faults=5", "--kinds=extender-slow", "--recovery=15", f"--output={tmp_path}"]) == 1
+    output = capsys.readouterr().out
+    for kind in ("in-tree", "coscheduling"):
+        assert f"{checker.BLOCKED_GANGS}: {kind}-" in output

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 from e2e import tools
 from e2e.chaos import checker
 from e2e.chaos.faults import KINDS
-from e2e.chaos.history import Audit, Lease, Pod, Write
+from e2e.chaos.history import Audit, Gang, Lease, Pod, Write
 from e2e.chaos.runner import Plan, count_faults, run
 
 if TYPE_CHECKING:
@@ -33,6 +33,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--kinds", nargs="+", choices=KINDS, default=KINDS, metavar="KIND", help="any of %(choices)s")
     parser.add_argument("--no-fence", action="store_true", help="negative control: a deposed leader keeps writing")
     parser.add_argument("--no-holds", action="store_true", help="negative control: devices in flight count as free")
+    parser.add_argument("--no-groups", action="store_true", help="negative control: members do not name their group")
+    parser.add_argument("--recovery", type=float, default=120.0, help="seconds to pass an audit (default %(default)s)")
     parser.add_argument("--output", type=Path, default=Path("build/chaos"), help="for logs (default %(default)s)")
     options = parser.parse_args(arguments)
     if options.faults < 1:
@@ -40,8 +42,14 @@ def main(arguments: Sequence[str] | None = None) -> int:
     options.output.mkdir(parents=True, exist_ok=True)
     directory = Path(tempfile.mkdtemp(prefix=f"seed-{options.seed}-", dir=options.output)).resolve()
     print(f"logs and history: {directory}", flush=True)
-    sabotage = tuple(name for name in ("fence", "holds") if getattr(options, f"no_{name}"))
-    plan = Plan(faults=options.faults, seed=options.seed, kinds=tuple(options.kinds), sabotage=sabotage)
+    sabotage = tuple(name for name in ("fence", "holds", "groups") if getattr(options, f"no_{name}"))
+    plan = Plan(
+        faults=options.faults,
+        seed=options.seed,
+        kinds=tuple(options.kinds),
+        sabotage=sabotage,
+        recovery=options.recovery,
+    )
     try:
         history = run(plan, directory)
     except tools.ToolError as exc:
@@ -55,13 +63,15 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 def _activity(history: History) -> dict[str, int]:
     holders = (record.holder for record in history if isinstance(record, Lease) and record.holder)
+    gangs = {one.gang for one in history if isinstance(one, Pod) and one.gang and one.node}
     return {
         "seconds": round(history[-1].time - history[0].time),
         "pods bound": len({record.name for record in history if isinstance(record, Pod) and record.node}),
         "pods bound with devices": len(
             {one.name for one in history if isinstance(one, Pod) and one.driver and one.node}
         ),
-        "gangs bound": len({one.gang for one in history if isinstance(one, Pod) and one.gang and one.node}),
+        "gangs bound": len(gangs),
+        **Counter(f"  in {one.queue}" for one in history if isinstance(one, Gang) and one.name in gangs),
         "leader changes": sum(old != new for old, new in itertools.pairwise(holders)),
         "audits": sum(isinstance(record, Audit) for record in history),
         **Counter(f"writes over {record.protocol}" for record in history if isinstance(record, Write)),

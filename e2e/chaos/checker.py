@@ -24,6 +24,7 @@ NO_LEADER = "no leader"
 CRASH = "crash"
 PARTIAL_GANG = "partial gang"
 OVERTAKEN_GANG = "overtaken gang"
+BLOCKED_GANGS = "gangs block each other"
 OVER_CAPABILITY = "queue above capability"
 CHECKS = (
     OVERCOMMIT,
@@ -36,6 +37,7 @@ CHECKS = (
     CRASH,
     PARTIAL_GANG,
     OVERTAKEN_GANG,
+    BLOCKED_GANGS,
     OVER_CAPABILITY,
     DOUBLE_ALLOCATION,
     MISSING_DEVICE,
@@ -133,7 +135,10 @@ class _Replay:
 
 
 class _GangReplay:
-    """The gangs and queues at one point of a history. It assumes that only its queue can hold a gang back."""
+    """The gangs and queues at one point of a history. It assumes that only its queue can hold a gang back.
+
+    An arena counts as a queue that promises no order. Its bound gangs are deleted during an audit, so none may be left.
+    """
 
     def __init__(self) -> None:
         self._queues: dict[str, Queue] = {}
@@ -154,6 +159,8 @@ class _GangReplay:
             case Audit():
                 for gang in self._gangs.values():
                     yield from self._audit(gang)
+                for queue in self._queues.values():
+                    yield from self._blocked(queue)
 
     def _member(self, pod: Pod) -> Iterator[tuple[str, str]]:
         if pod.node and pod.name not in self._ever_bound[pod.gang]:
@@ -161,7 +168,7 @@ class _GangReplay:
             queue = self._queues[self._gangs[pod.gang].queue]
             if not self._admits(queue, [pod]):
                 yield OVER_CAPABILITY, f"binding {pod.name} took queue {queue.name} above {queue.capability}"
-            elif len(self._ever_bound[pod.gang]) == 1:
+            elif len(self._ever_bound[pod.gang]) == 1 and not queue.arena:
                 yield from self._gang_started(pod.gang, queue)
         self._members[pod.name] = pod
 
@@ -178,9 +185,19 @@ class _GangReplay:
         return all(sum(pod.requests[name] for pod in bound + pods) <= limit for name, limit in queue.capability.items())
 
     def _audit(self, gang: Gang) -> Iterator[tuple[str, str]]:
-        bound = len(self._ever_bound[gang.name])
+        queue, bound = self._queues[gang.queue], len(self._ever_bound[gang.name])
         pending = [pod for pod in self._members.values() if pod.gang == gang.name and not pod.node]
         if 0 < bound < gang.min_member:
             yield PARTIAL_GANG, f"{gang.name} has {bound} of {gang.min_member} members bound"
-        elif len(pending) == gang.min_member and self._admits(self._queues[gang.queue], pending):
+        elif len(pending) == gang.min_member and self._admits(queue, pending):
             yield LOST_POD, f"gang {gang.name} is pending although queue {gang.queue} has room"
+        elif pending and queue.arena:
+            yield LOST_POD, f"gang {gang.name} is still pending in arena {queue.name}"
+
+    def _blocked(self, queue: Queue) -> Iterator[tuple[str, str]]:
+        """Report partly bound gangs that hold all that is used of a queue, if none of them has room to complete."""
+        pods = self._pods_of(queue)
+        holders = sorted({pod.gang for pod in pods if pod.node})
+        missing = [[pod for pod in pods if pod.gang == gang and not pod.node] for gang in holders]
+        if len(holders) > 1 and all(each and not self._admits(queue, each) for each in missing):
+            yield BLOCKED_GANGS, f"{', '.join(holders)} hold parts of {queue.name}, and none can complete"

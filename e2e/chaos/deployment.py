@@ -19,6 +19,11 @@ if TYPE_CHECKING:
 
 LEASE_DURATION, RENEW_DEADLINE = 5, 3
 _ELECTION = {"leaseDuration": f"{LEASE_DURATION}s", "renewDeadline": f"{RENEW_DEADLINE}s", "retryPeriod": "400ms"}
+_VALUES = ("volcano.enabled=true", "featureGates.GenericWorkload=true", "schedulerPlugins.extra={Coscheduling}")
+_PLUGINS = {
+    "multiPoint": {"enabled": [{"name": "Coscheduling"}], "disabled": [{"name": "PrioritySort"}]},
+    "preEnqueue": {"enabled": [{"name": "Raising"}]},
+}
 _RATE_LIMIT = {"qps": 60, "burst": 10}
 
 
@@ -27,8 +32,9 @@ class Deployment:
 
     def __init__(self, cluster: ControlPlane, extender: dict[str, Any], sabotage: tuple[str, ...]) -> None:
         helm = chart.Helm(str(tools.binary("helm")), cluster.directory)
-        objects = helm.render("--include-crds", "--set=volcano.enabled=true")
-        objects += yaml.safe_load_all((chart.CHART / "volcano" / "crds.yaml").read_text())
+        objects = helm.render("--include-crds", *(f"--set={value}" for value in _VALUES))
+        for folder in ("volcano", "scheduler-plugins"):
+            objects += yaml.safe_load_all((chart.CHART / folder / "crds.yaml").read_text())
         berth.grant(cluster)
         for manifest in objects:
             if manifest["kind"] in ("ClusterRole", "CustomResourceDefinition"):
@@ -39,7 +45,7 @@ class Deployment:
         self._arguments = chart.container(objects)["args"] + [f"--no-{safeguard}" for safeguard in sabotage]
         self._config = {**chart.configuration(objects), "extenders": [extender]}
         self._config["leaderElection"].update(_ELECTION)
-        self._config["profiles"][0]["plugins"] = {"preEnqueue": {"enabled": [{"name": "Raising"}]}}
+        self._config["profiles"][0]["plugins"] = _PLUGINS
         package = self.directory / "chaos-0.dist-info"
         package.mkdir()
         (package / "METADATA").write_text("Name: chaos\nVersion: 0\n")

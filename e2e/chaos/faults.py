@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from e2e import devices
 from e2e.chaos import extender
+from e2e.chaos.arenas import API_VERSIONS
 from e2e.chaos.connections import Http2
 from e2e.chaos.deployment import LEASE_DURATION, RENEW_DEADLINE
 from e2e.chaos.history import Write
@@ -37,7 +38,12 @@ _PATIENCE = 6.0
 _TAKEOVER = 60.0
 _LATEST_WRITE = (LEASE_DURATION - RENEW_DEADLINE) / 2
 """A lease cannot protect against a write that stays in flight for longer than leaseDuration - renewDeadline."""
-_CORE_WATCHES = ("/api/v1/pods", NODES, f"/apis/{devices.API_VERSION}/resourceclaims")
+_CORE_WATCHES = (
+    "/api/v1/pods",
+    NODES,
+    f"/apis/{devices.API_VERSION}/resourceclaims",
+    *(f"/apis/{version}/podgroups" for version in API_VERSIONS.values()),
+)
 _EXTREME_REQUESTS = (
     [{"memory": "1e30000"}, {"memory": "1Gi"}],
     [{"memory": "9" * 1100}],
@@ -270,6 +276,7 @@ async def _block_log(world: World, rng: Random) -> bool:
 async def _busy_leader(world: World, rng: Random) -> Replica | None:
     """Replace most pods, so that binds queue at the rate limiter, and return the leader."""
     world.gangs.finish_all()
+    await asyncio.gather(*(arena.finish_bound() for arena in world.arenas))
     await world.workload.finish_pods(rng.randint(40, 80))
     await asyncio.sleep(rng.uniform(0.2, 0.8))
     return world.replicas.leader

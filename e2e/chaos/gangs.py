@@ -68,7 +68,7 @@ class Gangs:
     async def set_up(self) -> None:
         """Create the overflow node, the queues and their devices."""
         taints = [{"key": OVERFLOW, "effect": "NoSchedule"}]
-        await _retry(self._api.create, node(OVERFLOW, cpu="999", memory="999Gi", pods="999", taints=taints))
+        await retry(self._api.create, node(OVERFLOW, cpu="999", memory="999Gi", pods="999", taints=taints))
         for queue in _QUEUES:
             self._history.append(Queue(time.monotonic(), queue.name, {"cpu": queue.capability}))
             await self._create("Queue", {"name": queue.name}, {"capability": {"cpu": f"{queue.capability}m"}})
@@ -90,8 +90,8 @@ class Gangs:
             bound = [pod.name for pod in self._store.pods.values() if pod.gang == name and pod.node]
             due = self._rng.random() < _FINISH_CHANCE or time.monotonic() < self._finish_before
             if due and len(bound) == queue.members:
-                await asyncio.gather(*(_retry(self._api.delete, f"{PODS}/{pod}") for pod in bound))
-                await _retry(self._api.delete, f"{_GROUPS}/{name}")
+                await asyncio.gather(*(retry(self._api.delete, f"{PODS}/{pod}") for pod in bound))
+                await retry(self._api.delete, f"{_GROUPS}/{name}")
                 name = await self._add(queue)
             await asyncio.sleep(_TICK)
         return queue, name
@@ -114,14 +114,15 @@ class Gangs:
                 **(devices.from_template(queue.driver) if queue.driver else {}),
             )
             pod["metadata"]["annotations"] = {GROUP_ANNOTATION: name}
-            await _retry(self._api.create, pod)
+            await retry(self._api.create, pod)
         return name
 
     async def _create(self, kind: str, metadata: dict[str, str], spec: dict[str, Any]) -> None:
-        await _retry(self._api.create, {"apiVersion": _API_VERSION, "kind": kind, "metadata": metadata, "spec": spec})
+        await retry(self._api.create, {"apiVersion": _API_VERSION, "kind": kind, "metadata": metadata, "spec": spec})
 
 
-async def _retry(call: Callable[..., object], argument: object) -> None:
+async def retry(call: Callable[..., object], argument: object) -> None:
+    """Repeat an API call until it takes effect."""
     async with asyncio.timeout(_LONGEST_OUTAGE):
         while True:
             if await attempt(call, argument):

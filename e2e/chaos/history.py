@@ -60,11 +60,12 @@ class Pool:
 
 @dataclass(frozen=True)
 class Queue:
-    """A Volcano queue, recorded before it is created."""
+    """A Volcano queue, or an `arena` of nodes with their total capacity. It is recorded before it is created."""
 
     time: float
     name: str
     capability: dict[str, int]
+    arena: bool = False
 
 
 @dataclass(frozen=True)

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from e2e import devices
-from e2e.chaos import checker
+from e2e.chaos import arenas, checker
 from e2e.chaos.faults import DISRUPTIONS, KINDS, TRANSIENTS
 from e2e.chaos.history import Fault, save
 from e2e.chaos.store import APISERVER_ARGUMENTS
@@ -39,7 +39,7 @@ _IDLE_ROUNDS = 10
 class Plan:
     """What to run. `recovery` is how many seconds the leader gets to pass an audit.
 
-    `sabotage` names the safeguards to switch off for a negative control: "fence" or "holds".
+    `sabotage` names the safeguards to switch off for a negative control: "fence", "holds" or "groups".
     """
 
     faults: int
@@ -56,6 +56,9 @@ def run(plan: Plan, directory: Path) -> History:
         directory=directory,
         apiserver_arguments=APISERVER_ARGUMENTS,
         start_timeout=_START_TIMEOUT,
+        feature_gates={"GenericWorkload": True},
+        runtime_config={arenas.API_VERSIONS[arenas.IN_TREE]: "true"},
+        disable_admission=(*Options().disable_admission, "PodGroupProtection"),
         **devices.CONTROL_PLANE,
     )
     with ControlPlane(options) as cluster:
@@ -107,6 +110,7 @@ class _Rounds:
         self._world = world
         self._disruptions = draw(DISRUPTIONS, plan)
         self._transients = draw(TRANSIENTS, plan)
+        self._rng = random.Random(plan.seed)
         self._counts = itertools.cycle(_DISRUPTIONS_PER_ROUND)
 
     async def play(self, remaining: int) -> None:
@@ -115,6 +119,8 @@ class _Rounds:
         async with asyncio.TaskGroup() as background:
             background.create_task(self._world.workload.churn(stop))
             background.create_task(self._world.gangs.churn(stop))
+            for arena in self._world.arenas:
+                background.create_task(arena.churn(stop, self._rng))
             async with asyncio.TaskGroup() as faults:
                 disrupting = faults.create_task(self._disrupt(min(remaining, next(self._counts))))
                 for number, (name, rng) in enumerate(self._transients, 1):
@@ -142,6 +148,8 @@ async def _audit(world: World, recovery: float) -> bool:
     deadline = time.monotonic() + recovery
     while True:
         await world.workload.remove_extreme_pods()
+        for arena in world.arenas:
+            await arena.finish_bound()
         await asyncio.sleep(1)
         audit = await world.replicas.audit()
         passed = not checker.check([*world.history, audit])

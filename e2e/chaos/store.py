@@ -26,6 +26,9 @@ EXTREME = "extreme"
 """The name of the node for extreme pods, and the prefix of their names. Their requests are not recorded."""
 OVERFLOW = "overflow"
 """The node that only gangs tolerate. It is recorded as cordoned."""
+ARENA = "arena"
+"""The prefix, label and taint of the nodes that are reserved for one kind of gang. They are recorded as cordoned."""
+GANG_LABEL = "example.com/gang"
 GROUP_ANNOTATION = "scheduling.k8s.io/group-name"
 DRIVER_LABEL = "example.com/driver"
 """The label of a pod that needs a device. Its value is the driver."""
@@ -78,7 +81,11 @@ def _pod(stored: dict[str, Any], deleted: bool) -> Pod:
     requests = {} if name.startswith(EXTREME) else _amounts(spec["containers"][0]["resources"]["requests"])
     conditions = {condition["type"]: condition["status"] for condition in stored["status"].get("conditions", ())}
     unschedulable = conditions.get("PodScheduled") == "False"
-    gang = stored["metadata"].get("annotations", {}).get(GROUP_ANNOTATION, "")
+    gang = (
+        stored["metadata"]
+        .get("annotations", {})
+        .get(GROUP_ANNOTATION, stored["metadata"]["labels"].get(GANG_LABEL, ""))
+    )
     device = stored["metadata"]["labels"].get(DRIVER_LABEL, ""), _claim_name(spec, stored["status"])
     return Pod(time.monotonic(), name, requests, spec.get("nodeName", ""), unschedulable, deleted, gang, *device)
 
@@ -102,7 +109,8 @@ def _pool(spec: dict[str, Any]) -> Pool:
 def _node(stored: dict[str, Any], deleted: bool) -> Node:
     name = stored["metadata"]["name"]
     capacity = {} if name == EXTREME else _amounts(stored["status"]["allocatable"])
-    return Node(time.monotonic(), name, capacity, stored["spec"].get("unschedulable", name == OVERFLOW), deleted)
+    cordoned = stored["spec"].get("unschedulable", name.startswith((OVERFLOW, ARENA)))
+    return Node(time.monotonic(), name, capacity, cordoned, deleted)
 
 
 def _amounts(quantities: dict[str, str]) -> dict[str, int]:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from e2e import berth, devices
 from e2e.chaos import extender
-from e2e.chaos.store import DRIVER_LABEL, EXTREME, OVERFLOW
+from e2e.chaos.store import ARENA, DRIVER_LABEL, EXTREME, OVERFLOW
 from e2e.controlplane.api import ApiError
 from e2e.controlplane.nodes import node
 
@@ -135,7 +135,7 @@ class Workload:
 
     async def _change_node(self) -> None:
         """Take the next step of a node replacement: cordon, then uncordon or delete, then add."""
-        nodes = [one for one in self._store.nodes.values() if one.name not in (EXTREME, OVERFLOW)]
+        nodes = [one for one in self._store.nodes.values() if not one.name.startswith((EXTREME, OVERFLOW, ARENA))]
         target = next((one for one in nodes if one.cordoned), self._rng.choice(nodes))
         path = f"{NODES}/{target.name}"
         if len(nodes) < _NODE_COUNT:

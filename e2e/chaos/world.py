@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 import aiohttp
 
+from e2e.chaos.arenas import API_VERSIONS, Arena
 from e2e.chaos.deployment import Deployment
 from e2e.chaos.extender import Extender
 from e2e.chaos.gangs import Gangs
@@ -40,6 +41,7 @@ class World:
     replicas: Replicas
     workload: Workload
     gangs: Gangs
+    arenas: list[Arena]
     extender: Extender
 
 
@@ -51,15 +53,19 @@ async def running(
     extender, store = Extender(), Store(history)
     async with _session() as session, extender.serve() as extender_config, Tasks() as tasks:
         proxy = Proxy(cluster, session, history, tasks)
-        replicas = Replicas(Deployment(cluster, extender_config, sabotage), proxy, history)
+        replicas = Replicas(Deployment(cluster, extender_config, tuple({*sabotage} - {"groups"})), proxy, history)
         workload = Workload(cluster.api, store, rng)
         tasks.start(store.follow(cluster, session))
         await workload.set_up()
         gangs = Gangs(cluster.api, workload, store, history, rng)
         await gangs.set_up()
+        grouped = "groups" not in sabotage
+        arenas = [Arena(kind, cluster.api, workload, store, history, grouped=grouped) for kind in API_VERSIONS]
+        for arena in arenas:
+            await arena.set_up()
         for _ in range(2):
             tasks.start(replicas.supervise())
-        yield World(cluster, history, proxy, replicas, workload, gangs, extender)
+        yield World(cluster, history, proxy, replicas, workload, gangs, arenas, extender)
 
 
 @asynccontextmanager

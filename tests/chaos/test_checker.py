@@ -46,6 +46,7 @@ USED = [POOL, claim("p", "p"), user("p", "node")]
 QUEUE = [Node(0, "node", {"cpu": 99, "memory": 99, "pods": 99}), Queue(0, "queue", {"cpu": 3})]
 FULL_QUEUE = [*QUEUE, *gang("g", "node", "node")]
 INTERLEAVED = [*gang("g", "node", ""), *gang("h", "", ""), *gang("h", "node", "node")]
+ARENA = [*QUEUE, Queue(0, "queue", {"cpu": 2}, arena=True)]
 START = [NODE, Lease(0, 1, "a"), pod("first"), write("a"), pod("first", "node")]
 
 CORRECT = {
@@ -58,6 +59,14 @@ CORRECT = {
     "gang waits for a member": [*QUEUE, *gang("g", ""), audit()],
     "room for both gangs": [*QUEUE, Queue(0, "queue", {"cpu": 4}), *INTERLEAVED],
     "queue room reused": [*FULL_QUEUE, *gang("g", "node", deleted=True), *gang("h", "node", "node"), audit(pods=4)],
+    "an arena keeps no order": [
+        *ARENA,
+        Queue(0, "queue", {"cpu": 3}, arena=True),
+        *INTERLEAVED,
+        *gang("h", "node", "node", deleted=True),
+        *gang("g", "node", "node"),
+        audit(pods=3),
+    ],
     "exactly full": [pod("p", "node"), audit(pods=2)],
     "room reused": [pod("first", "node", deleted=True), pod("p", "node", cpu=4)],
     "bound pod updated": [pod("first", "node"), pod("p", "node")],
@@ -77,6 +86,11 @@ FAULTY = {
     "allocated but pending": (checker.LOST_POD, [POOL, claim("p"), user("p"), audit(pending=1)]),
     "half a gang": (checker.PARTIAL_GANG, [*QUEUE, *gang("g", "node", ""), audit(pods=2)]),
     "half a gang in a full queue": (checker.PARTIAL_GANG, [*FULL_QUEUE, *gang("h", "node", ""), audit(pods=4)]),
+    "half a gang in an arena": (checker.PARTIAL_GANG, [*ARENA, *gang("g", "node", ""), audit(pods=2)]),
+    "gang left in an arena": (
+        checker.LOST_POD,
+        [*ARENA, *gang("g", "node", "node"), *gang("h", "", ""), audit(pods=3)],
+    ),
     "new work first": (checker.OVERTAKEN_GANG, [*QUEUE, *INTERLEAVED]),
     "one gang too many": (checker.OVER_CAPABILITY, [*FULL_QUEUE, *gang("h", "node", "node")]),
     "gang fits but pending": (checker.LOST_POD, [*QUEUE, *gang("g", "", ""), audit()]),
@@ -114,8 +128,15 @@ def test_a_faulty_history_fails_exactly_one_check(name, records):
     assert [violation.check for violation in checker.check([*START, *records])] == [name]
 
 
+@pytest.mark.parametrize(("cpu", "blocked"), [(2, [checker.BLOCKED_GANGS]), (3, [])])
+def test_two_partial_gangs_block_each_other_if_neither_has_room(cpu, blocked):
+    arena = [*QUEUE, Queue(0, "queue", {"cpu": cpu}, arena=True)]
+    history = [*START, *arena, *gang("g", "node", ""), *gang("h", "node", ""), audit(pods=3)]
+    assert [violation.check for violation in checker.check(history)] == [checker.PARTIAL_GANG] * 2 + blocked
+
+
 def test_every_check_has_a_negative_control():
-    assert {name for name, _ in FAULTY.values()} == set(checker.CHECKS)
+    assert {name for name, _ in FAULTY.values()} | {checker.BLOCKED_GANGS} == set(checker.CHECKS)
 
 
 def test_the_harness_does_not_import_the_scheduler():
