@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
     from collections.abc import Set as AbstractSet
 
+    from scheduler.api.objects import ObjectReference
     from scheduler.cache.pods import PodInfo
     from scheduler.framework.handle import Handle
     from scheduler.framework.interface import Eviction
@@ -49,6 +50,11 @@ class Executor:
     def observe(self, eviction: Eviction) -> None:
         """Record the number of victims."""
         self._handle.metrics.preemption_victims.labels().observe(len(eviction.victims))
+
+    def related(self, preemptor: PodInfo) -> ObjectReference | None:
+        """Return the related object of a victim's event."""
+        del preemptor
+        return None
 
     def start(self, preemptor: PodInfo, eviction: Eviction) -> None:
         """Start evicting the victims."""
@@ -158,6 +164,7 @@ class Executor:
                 reason=messages.EVENT_REASON,
                 action=messages.EVENT_ACTION,
                 note=messages.event_note(preemptor.uid, node, in_memory=in_memory, kind=self.preemptor_type),
+                related=self.related(preemptor),
             )
         return in_memory
 
