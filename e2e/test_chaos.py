@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 from typing import TYPE_CHECKING
 
 import pytest
@@ -14,12 +15,19 @@ from e2e.chaos.runner import Plan, count_faults, run
 if TYPE_CHECKING:
     from pathlib import Path
 
-pytestmark = [pytest.mark.timeout(900), pytest.mark.usefixtures("chaos_programs", "helm")]
+pytestmark = [
+    pytest.mark.timeout(900),
+    pytest.mark.usefixtures("chaos_programs", "helm"),
+    # asyncio can leak the proxy's sockets when a port closes during a handshake. Berth runs in other processes.
+    pytest.mark.filterwarnings("ignore:unclosed:ResourceWarning"),
+]
 
 
 @pytest.fixture
-def chaos_programs() -> None:
-    """Have conftest.py build the control plane before the first test starts."""
+def chaos_programs():
+    """Have conftest.py build the control plane before the first test starts, and collect leaked sockets after each."""
+    yield
+    gc.collect()
 
 
 def test_random_faults_cause_no_violation(tmp_path: Path):

@@ -81,7 +81,9 @@ class Proxy:
 
     def _accept(self, process: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         kind = Http2 if writer.get_extra_info("ssl_object").selected_alpn_protocol() == "h2" else Http1
-        self._tasks.start(self._serve(kind(process, reader, writer)))
+        connection = kind(process, reader, writer)
+        # A task that is cancelled before its first step runs no `finally`.
+        self._tasks.start(self._serve(connection)).add_done_callback(lambda _: connection.cut())
 
     async def _serve(self, connection: Connection) -> None:
         self.connections.append(connection)
@@ -97,7 +99,6 @@ class Proxy:
                         watches.append(task)
         finally:
             self.connections.remove(connection)
-            connection.cut()
             for task in watches:
                 task.cancel()
 
