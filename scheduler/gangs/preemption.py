@@ -34,6 +34,7 @@ from scheduler.plugins.defaultpreemption.victims import NO_VICTIMS
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from scheduler.api.meta import ObjectReference
     from scheduler.cache.pods import PodInfo
     from scheduler.config.args.default_preemption import DefaultPreemptionArgs
     from scheduler.framework.cycle import Cycle
@@ -55,6 +56,10 @@ _HELD: Final = unresolvable("waiting for the preemption for this pod group to be
 
 class _GroupExecutor(Executor):
     preemptor_type = _TYPE
+
+    def related(self, preemptor: PodInfo) -> ObjectReference:
+        """Return the PodGroup, for the victims' events."""
+        return POD_GROUPS.reference(preemptor.namespace, preemptor.group, preemptor.uid)
 
     def observe(self, eviction: Eviction) -> None:
         """Record the number of victims."""

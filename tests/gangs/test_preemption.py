@@ -33,6 +33,8 @@ async def test_a_gang_evicts_only_the_pods_that_it_needs_the_room_of():
     )
     assert rig.pod("train-1").status.nominated_node_name == "a"
     assert rig.notes("Preempted") == ["Preempted by podgroup uid-train on node cluster"] * 2
+    related = {(event.related.kind, event.related.name) for event in rig.cluster.events if event.reason == "Preempted"}
+    assert related == {("PodGroup", "train")}
     assert rig.sample("scheduler_workload_preemption_victims_sum") == 2
     await rig.retry()
     assert set(rig.bound()) == {"y", "train-0", "train-1"}
@@ -85,6 +87,9 @@ async def test_a_gang_waits_for_its_victims_and_keeps_its_nominations():
     await rig.retry()
     assert rig.where("train-0") == "gated"
     rig.put(plain("x").on("a").terminating().condition("DisruptionTarget", "True", "PreemptionByScheduler"))
+    rig.queue.flush_unschedulable()
+    assert rig.where("train-0") == "gated"
+    rig.clock.advance(300)
     rig.queue.flush_unschedulable()
     await rig.retry()
     assert rig.verdict("train")[2].endswith("ongoing preemption on nominated nodes")
