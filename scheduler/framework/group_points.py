@@ -60,6 +60,10 @@ class FailedGroup(Protocol):
         """The pending members, in the order in which they are placed."""
 
     @property
+    def nominated(self) -> Mapping[str, str]:
+        """By UID, each member's nominated node before this attempt, or ""."""
+
+    @property
     def cycles(self) -> Sequence[Cycle]:
         """The cycles of the members that were tried."""
 

@@ -146,11 +146,9 @@ class GroupPreemption(DefaultPreemption, PodGroupPostFilterPlugin):
         return result._replace(status=Status(code, (message,)))
 
     def _preempt_for(self, failed: FailedGroup) -> GroupPostFilterResult:
-        group, nominations = failed.group, self._state.nominations
+        group, nominated = failed.group, failed.nominated
         if any(pod.preemption_policy == "Never" for pod in failed.pods):
             return GroupPostFilterResult(unschedulable(NEVER))
-        # The queue's nominations are used because a member's status may not show the latest one yet.
-        nominated = {pod.uid: nominations.node_of(pod.uid) for pod in failed.pods}
         residents = (pod for node in set(nominated.values()) for pod in self._state.pods.on_node(node))
         leaving = [pod for pod in residents if pod.terminating and pod.preempted]
         if units_below(group.priority, leaving, self._state, 0.0):

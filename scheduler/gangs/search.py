@@ -76,10 +76,13 @@ class GroupSearch:
         self._scheduled = len(PodGroups(scheduler.state).scheduled(group.key))
         self.group = group
         self.pods = [entry.pod for entry in entries]
+        self.nominated = {pod.uid: scheduler.state.nominations.node_of(pod.uid) for pod in self.pods}
         self.cycles: Sequence[Cycle] = ()
 
     def run(self) -> Result:
-        """Search, and record each member's decision."""
+        """Search, and record each member's decision. This ends the members' nominations, so none blocks a peer."""
+        for uid in self.nominated:
+            self._scheduler.state.nominations.remove(uid)
         result = self._search(record=True)
         self.cycles = [each.cycle for each in result.tried]
         return result

@@ -13,7 +13,7 @@ import msgspec
 
 from scheduler.api.pod_groups import POD_GROUPS
 from scheduler.cache.pods import PodInfo
-from scheduler.framework.names import GANG_SCHEDULING
+from scheduler.framework.names import DEFAULT_PREEMPTION, GANG_SCHEDULING
 from scheduler.queue import history, incoming
 from scheduler.queue.entry import QueuedPod
 from scheduler.queue.hints import SKIP, is_wildcard, matches
@@ -47,6 +47,11 @@ class QueuedGroup(QueuedPod, eq=False, kw_only=True):
     members: dict[tuple[str, str], QueuedPod] = msgspec.field(default_factory=dict)
     place: str = ""
     blocker: QueuedPod | None = None
+
+    @property
+    def awaits_victims(self) -> bool:
+        """Whether its own preemption gates it. A new or updated member then changes nothing."""
+        return self.blocker is not None and self.blocker.gating_plugin == DEFAULT_PREEMPTION
 
     @property
     def name(self) -> tuple[str, str]:
@@ -107,7 +112,7 @@ class GroupQueue(SchedulingQueue):
             super().update(old, new, events)
             return
         self._renew(group.members[name], new)
-        if group.place == _GATED:
+        if group.place == _GATED and not group.awaits_victims:
             self._review(group, "UnscheduledPodUpdate", group.members[name])
 
     def add_unschedulable(self, entry: QueuedPod) -> None:
@@ -146,7 +151,7 @@ class GroupQueue(SchedulingQueue):
         group = self._groups.get(key)
         if group is None:
             return
-        if group.place == _GATED or self._pod_groups.absence(key):
+        if (group.place == _GATED and not group.awaits_victims) or self._pod_groups.absence(key):
             self._review(group, _GROUP_CHANGE)
         elif group.place == _ACTIVE and group.timestamp and self._pod_groups.is_partial(key):
             self._move(group, _ACTIVE, _GROUP_CHANGE)
@@ -243,7 +248,8 @@ class GroupQueue(SchedulingQueue):
             group = self._groups[key] = QueuedGroup(pod=entry.pod, key=key, timestamp=entry.timestamp, errors=failures)
         group.members[entry.name] = entry
         self._group_of[entry.name] = group
-        self._review(group, event, entry)
+        if not group.awaits_victims:
+            self._review(group, event, entry)
 
     def _review(self, group: QueuedGroup, event: str, changed: QueuedPod | None = None, *, force: bool = False) -> None:
         """Put a group where it now belongs. With `force`, it skips its backoff."""

@@ -88,7 +88,8 @@ async def test_a_gang_waits_for_its_victims_and_keeps_its_nominations():
     assert rig.where("train-0") == "gated"
     rig.put(plain("x").on("a").terminating().condition("DisruptionTarget", "True", "PreemptionByScheduler"))
     rig.queue.flush_unschedulable()
-    assert rig.where("train-0") == "gated"
+    rig.put(member("train-1", 9))
+    assert (rig.where("train-0"), rig.where("train-1")) == ("gated", "gated")
     rig.clock.advance(300)
     rig.queue.flush_unschedulable()
     await rig.retry()

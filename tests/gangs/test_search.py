@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from tests.cycle.rig import PROFILE
-from tests.gangs.rig import IN_ONE_RACK, GangRig, machine, member, members, plain
+from tests.gangs.rig import IN_ONE_RACK, RACK, GangRig, machine, member, members, plain
 
 
 async def test_gangs_of_one_template_share_the_fast_path():
@@ -25,6 +25,15 @@ async def test_a_gang_keeps_off_the_node_that_another_pod_is_nominated_to():
     rig.put(machine("a", 2), plain("preemptor", 5).nominated("a").gate("wait"), *members("train", 2))
     await rig.run()
     assert rig.bound() == {}
+
+
+async def test_a_member_may_take_the_node_that_a_peer_is_nominated_to():
+    rig = GangRig()
+    rig.group("train", 2)
+    rig.put(machine("a", 1, "r1"), machine("b"))
+    rig.put(member("train-0").node_selector({RACK: "r1"}), member("train-1").nominated("a"))
+    await rig.step()
+    assert rig.bound() == {"train-0": "a", "train-1": "b"}
 
 
 async def test_a_gang_goes_to_the_domain_that_has_room_for_all():
