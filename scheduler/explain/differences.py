@@ -49,5 +49,6 @@ class Differences:
             explainer = explainer_of(self._profile.plugins[plugin])
             if isinstance(explainer, ScoreExplainer):
                 pair = ScorePair(self._state, self._profile, self._pod, (rows[node], rows[other]), raw)
-                return checked(getattr(explainer, method)(pair), str)
+                text: str = checked(getattr(explainer, method)(pair), str)
+                return text
         return errors.get(plugin, "")

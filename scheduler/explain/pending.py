@@ -28,7 +28,7 @@ def pending_view(scheduler: Scheduler, now: float, *, names: int = _NAMES, selec
     Each group has the message of its latest rejection and lists at most `names` pods. Only pods that match
     `selector` are listed and counted.
     """
-    members: dict[tuple[str, int, frozenset[str], str], list[QueuedPod]] = {}
+    members: dict[tuple[str, int, frozenset[str], str, str], list[QueuedPod]] = {}
     for entries in scheduler.queue.pending().values():
         for entry in entries:
             pod = entry.pod

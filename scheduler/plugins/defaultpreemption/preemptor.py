@@ -22,6 +22,7 @@ from scheduler.plugins.defaultpreemption.preview import PreemptionPreview
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from scheduler.api.kinds import Permission
     from scheduler.cache.pods import PodInfo
     from scheduler.cache.state import ClusterState
     from scheduler.framework.cycle import Cycle
@@ -32,12 +33,14 @@ if TYPE_CHECKING:
     from scheduler.plugins.defaultpreemption.candidates import DryRun, Rows
     from scheduler.plugins.defaultpreemption.executor import Executor
 
+(_PODS,) = built_in("Pod")
+
 
 class Preemptor(PostFilterPlugin):
     """Chooses among the candidates that a subclass finds, evicts the victims and nominates the node."""
 
     watches = built_in("PodDisruptionBudget")
-    writes = (built_in("Pod")[0].allow("delete"), built_in("Pod")[0].allow("patch", subresource="status"))
+    writes: Sequence[Permission] = (_PODS.allow("delete"), _PODS.allow("patch", subresource="status"))
     explainer_path = "scheduler.plugins.defaultpreemption.explain:DefaultPreemptionExplainer"
 
     def __init__(self, handle: Handle, executor: Executor, backoff: PreemptionBackoff) -> None:
