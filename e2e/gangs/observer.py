@@ -36,6 +36,7 @@ class Observer:
     def __init__(self, api: ApiClient) -> None:
         self._changed = threading.Condition()
         self._states: dict[str, State] = defaultdict(dict)
+        self._events: dict[tuple[str, str], set[str]] = defaultdict(set)
         for kind, path in _WATCHED.items():
             threading.Thread(target=self._follow, args=(api, kind, path), name=f"watch-{kind}", daemon=True).start()
 
@@ -43,6 +44,9 @@ class Observer:
         """Return a copy of a namespace's state, without what kube-scheduler chooses at random."""
         with self._changed:
             state = copy.deepcopy(self._states[namespace])
+            for key, each in state.items():
+                if events := self._events.get((namespace, key)):
+                    each["events"] = sorted(events)
         placed = {each.get("group") for each in state.values() if "node" in each}
         for each in state.values():
             group = each.get("group")
@@ -69,12 +73,12 @@ class Observer:
         state = self._states[body["metadata"].get("namespace", "")]
         if kind == "Event":
             subject = body.get("regarding", {})
-            entry = state.get(f"{subject.get('kind')}/{subject.get('name')}")
-            if entry is not None:
-                entry["events"] = sorted({*entry.get("events", ()), _event(body)})
+            # An event can arrive before its object does.
+            key = f"{subject.get('kind')}/{subject.get('name')}"
+            self._events[body["metadata"]["namespace"], key].add(_event(body))
         elif deleted:
             state.pop(f"{kind}/{body['metadata']['name']}", None)
-        elif kind in body.get("kind", ""):
+        else:
             entry = state.setdefault(f"{kind}/{body['metadata']['name']}", {})
             for name, value in (_pod(body) if kind == "Pod" else _group(body)).items():
                 entry[name] = value
