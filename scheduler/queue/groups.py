@@ -133,7 +133,10 @@ class GroupQueue(SchedulingQueue):
             note(entry, history.DELETED, self._clock())
             if group.blocker is entry:
                 group.blocker = None
-            self._review(group, "UnscheduledPodDelete")
+            if group.members and group.place != _GATED:  # An admitted group stays so until its attempt.
+                group.pod = next(iter(group.members.values())).pod
+            else:
+                self._review(group, "UnscheduledPodDelete")
 
     def activate(self, names: Iterable[tuple[str, str]]) -> None:
         """Move pods to the active queue; a member moves its whole group."""

@@ -54,6 +54,7 @@ async def test_losing_a_member_gates_the_rest_after_one_attempt_and_losing_the_p
     rig = GangRig()
     rig.group("train", 2)
     rig.put(*members("train", 2))
+    rig.put(member("train-0").terminating())
     rig.delete(member("train-0"))
     assert rig.where("train-1") == "active"
     await rig.run()
