@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import inspect
 import warnings
 from typing import Any
 
@@ -34,6 +35,8 @@ def alias_member(base: Any, old: str, new: str) -> None:
         _link(cls, old, new)
 
     base.__init_subclass__ = classmethod(init_subclass)
+    # A class that has only the old name counts as overriding it, so an inherited member is repeated here.
+    setattr(base, new, inspect.getattr_static(base, new))
     _link(base, old, new)
 
 

@@ -33,3 +33,21 @@ def test_an_override_in_a_plain_mixin_is_called():
             pass
 
     assert object.__new__(Mixed).pre_filter_is_constant(None) == "mixin"
+
+
+def test_a_renamed_member_may_be_inherited():
+    class Parent:
+        def new(self):
+            return "parent"
+
+    class Base(Parent):
+        pass
+
+    alias_member(Base, "old", "new")
+
+    class Child(Base):
+        pass
+
+    assert Child().new() == "parent"
+    with pytest.warns(DeprecationWarning, match="Child.old is deprecated"):
+        assert Child().old() == "parent"
