@@ -2,6 +2,7 @@
 
 import pytest
 
+from scheduler.compat.members import alias_member
 from scheduler.plugins.node_ports import NodePorts
 from scheduler.plugins.taint_toleration import TaintToleration
 
