@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 
 import pytest
 from hypothesis import settings
@@ -18,6 +19,15 @@ settings.load_profile("berth")
 def _no_loop_of_the_main_thread() -> None:
     """Python 3.11 makes a loop when first asked for the current one, and nobody closes that."""
     asyncio.set_event_loop(None)
+
+
+@pytest.fixture(autouse=True)
+def _log_levels():
+    """Restore the levels that a command sets, so that what a test captures does not depend on earlier tests."""
+    levels = {logger: logger.level for logger in (logging.getLogger(), logging.getLogger("scheduler"))}
+    yield
+    for logger, level in levels.items():
+        logger.setLevel(level)
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
