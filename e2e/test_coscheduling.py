@@ -36,11 +36,23 @@ def grant(api, cleanup, file):
         cleanup.callback(api.delete, api.path(api.create({**common, **role})))
 
 
-@pytest.mark.usefixtures("rights")
+@pytest.fixture
+def crds(control_plane):
+    """Install the CRDs, and remove them afterwards: another test needs a cluster without them."""
+    api = control_plane.api
+    install_crds(control_plane, CRDS)
+    yield
+    for crd in yaml.safe_load_all(CRDS.read_text()):
+        api.delete(api.path(crd))
+    definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+    group = VERSION.partition("/")[0]
+    wait_until("the CRDs are gone", lambda: all(crd["spec"]["group"] != group for crd in api.list(definitions)))
+
+
+@pytest.mark.usefixtures("rights", "crds")
 def test_gangs_and_statuses_after_a_reload(control_plane, emptied, add_nodes, tmp_path):
     api, pods = control_plane.api, f"/api/v1/namespaces/{emptied}/pods"
     add_nodes(1, cpu="2")
-    install_crds(control_plane, CRDS)
 
     def create(kind, name, **spec):
         meta = {"name": name, "namespace": emptied}

@@ -45,10 +45,12 @@ def handle(cluster: ClusterState, *, gates: Mapping[str, bool] = MappingProxyTyp
 
 
 def in_tree(name: str, cluster: ClusterState) -> Plugin:
-    """The plugin of that name with its default arguments, on a cluster."""
+    """The plugin of that name with its default arguments, on a cluster, with the gates that it needs."""
     args_type = IN_TREE_ARGS.get(name) or IN_TREE[name].args_type()
     args: Any = args_type().defaulted(FeatureGates()) if args_type is not None else None
-    return IN_TREE[name](args, handle(cluster))
+    gated = name in ("GangScheduling", "PodGroupPodsCount", "TopologyPlacementGenerator")
+    gates = dict.fromkeys(("GenericWorkload", "TopologyAwareWorkloadScheduling") if gated else (), True)
+    return IN_TREE[name](args, handle(cluster, gates=gates))
 
 
 def cycle_of(cluster: ClusterState, pod: PodBuilder) -> Cycle:

@@ -132,7 +132,8 @@ def test_hints_for_a_pod_are_those_for_one_with_other_labels(name, kind):
     cluster = cluster_of()
     plugin = in_tree(name, cluster)
     if not isinstance(plugin, EnqueueExtensions) or plugin.hints_see_labels:
-        assert name in ("InterPodAffinity", "PodTopologySpread") or not isinstance(plugin, EnqueueExtensions)
+        by_labels = ("Coscheduling", "InterPodAffinity", "PodTopologySpread")
+        assert name in by_labels or not isinstance(plugin, EnqueueExtensions)
         return
     waiting = [info(PODS[kind].label(**labels), cluster) for labels in LABELS]
     for hint in plugin.events_to_register():
