@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class Devices:
-    """What devices exist, who uses them, and which nodes are alike. Everything is derived from the object store."""
+    """The devices, their allocations, and the groups of equivalent nodes, all derived from the object store."""
 
     def __init__(self, state: ClusterState) -> None:
         self.objects = state.objects

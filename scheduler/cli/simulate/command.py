@@ -158,7 +158,7 @@ def _placed(
 def _compared(
     setting: Setting, checks: Checks, configs: list[Given], world: World, changes: list[str], progress: Progress
 ) -> tuple[Callable[[], None], int]:
-    """Which pods come out differently on two sides."""
+    """Compare the pods' outcomes on two sides."""
     from scheduler.cli.simulate.comparisons import print_comparison
     from scheduler.simulate.compare import compare
 
@@ -177,7 +177,7 @@ def _compared(
 
 
 def _report(output: str) -> Report | None:
-    """Who collects what a report needs, if one is asked for."""
+    """Return the collector for a report, or None if the output format has no report."""
     if output != "html":
         return None
     from scheduler.simulate.html_report import Report

@@ -1,4 +1,4 @@
-"""What a pod asks of NUMA cells (scheduler-plugins pkg/util/resource.go, pkg/noderesourcetopology/resourcerequests)."""
+"""A pod's NUMA requests (scheduler-plugins pkg/util/resource.go, pkg/noderesourcetopology/resourcerequests)."""
 
 from __future__ import annotations
 

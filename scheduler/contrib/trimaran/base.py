@@ -1,4 +1,4 @@
-"""What both plugins share: choosing the source, reading its report, and saying when load is missing."""
+"""The base of both load-aware plugins: selects the source, reads its report, and reports missing load."""
 
 from __future__ import annotations
 

@@ -27,7 +27,7 @@ def checker() -> cel.Env:
     """Return the environment with Kubernetes' declarations.
 
     The library has no object types without protobuf, so each field of `device` is a variable of its own. The ordering
-    operators are declared anew to compare numbers of different types, and `string` to take addresses.
+    operators are redeclared to compare numbers of different types, and `string` to take addresses.
     """
     pairs = [*product(_NUMBERS, _NUMBERS), *((type_, type_) for type_ in _ORDERED)]
     signatures = [

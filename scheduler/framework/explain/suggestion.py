@@ -98,4 +98,4 @@ def _then(first: EditNode, second: EditNode) -> EditNode:
 
 
 PAIR = 100
-"""What it costs that two changes are needed."""
+"""The extra cost of a suggestion that needs two changes."""

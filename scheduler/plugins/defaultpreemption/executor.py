@@ -36,7 +36,7 @@ class Executor:
     """
 
     preemptor_type: ClassVar[str] = "pod"
-    """What the victims' events and conditions call the preemptor."""
+    """The word for the preemptor in the victims' events and conditions."""
 
     def __init__(self, handle: Handle, *, asynchronous: bool, plugin: str = names.DEFAULT_PREEMPTION) -> None:
         self._plugin = plugin

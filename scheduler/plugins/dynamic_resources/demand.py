@@ -1,4 +1,4 @@
-"""What a pod needs from devices in one attempt: its claims, and the extended resources that classes back."""
+"""A pod's device demand in one attempt: its claims, and the extended resources that classes back."""
 
 from __future__ import annotations
 

@@ -34,7 +34,7 @@ _WATCH_SECONDS: Final = 30.0
 
 
 class Reservation(msgspec.Struct):
-    """What Reserve took for a pod: each claim's hold, with the allocation that the node was chosen for.
+    """A pod's reservation: each claim's hold, with the allocation that the node was chosen for.
 
     `started` says that PreBind began to write, and `finished` that it succeeded and left the holds.
     """

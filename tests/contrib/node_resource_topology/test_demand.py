@@ -1,4 +1,4 @@
-"""What a pod asks of NUMA cells."""
+"""A pod's NUMA requests."""
 
 import pytest
 
