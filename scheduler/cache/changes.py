@@ -34,7 +34,7 @@ class Change(enum.IntFlag):
 
 
 _KEEP: Final = 1 << 16
-"""The log length at which the older half is dropped. Readers that fall behind recompute everything."""
+"""The default log length at which the older half is dropped. Readers that fall behind recompute everything."""
 
 _FEW: Final = 16
 """The most entries that `only_row` scans."""
@@ -43,12 +43,13 @@ _FEW: Final = 16
 class ChangeLog:
     """An append-only log of (row, value) whose oldest entries are dropped.
 
-    The value is a `Change` for nodes, and a count delta for counters.
+    The value is a `Change` for nodes, and a count delta for counters. `keep` is the most entries it holds.
     """
 
-    __slots__ = ("_ends", "_latest", "_recorded", "_rows", "_start", "_values")
+    __slots__ = ("_ends", "_keep", "_latest", "_recorded", "_rows", "_start", "_values")
 
-    def __init__(self) -> None:
+    def __init__(self, keep: int = _KEEP) -> None:
+        self._keep = keep
         self._rows: list[int] = []
         self._values: list[int] = []
         self._start = 0
@@ -73,8 +74,8 @@ class ChangeLog:
             self._ends = {}
         if self._recorded:
             self._recorded = {}
-        if len(self._rows) > _KEEP:
-            half = _KEEP // 2
+        if len(self._rows) > self._keep:
+            half = self._keep // 2
             del self._rows[:half], self._values[:half]
             self._start += half
 

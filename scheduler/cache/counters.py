@@ -1,7 +1,7 @@
 """Incremental pod counts for affinity and topology spread.
 
-kube-scheduler scans all pods in each cycle. Here a `PodCounter` counts matching pods per node and logs its changes. A
-`DomainTally` sums it by label value, reading only the new log entries.
+kube-scheduler scans all pods in each cycle. Here each selector and each affinity term has a counter
+(`cache/pod_counts.py`), which is updated when a matching pod comes or goes.
 """
 
 from __future__ import annotations
@@ -9,10 +9,7 @@ from __future__ import annotations
 import weakref
 from typing import TYPE_CHECKING, Final
 
-import numpy as np
-import numpy.typing as npt
-
-from scheduler.cache.changes import ChangeLog
+from scheduler.cache.pod_counts import DomainTally, PodCounter
 from scheduler.cache.selector_index import Found, SelectorIndex
 from scheduler.cache.terms import NO_TERMS
 
@@ -20,97 +17,10 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Hashable, Iterable, Mapping
 
     from scheduler.api.selectors import Label
-    from scheduler.cache.labels import LabelColumn
     from scheduler.cache.nodes import NodeTable
     from scheduler.cache.pods import PodInfo
     from scheduler.cache.shapes import LabelClass
     from scheduler.cache.terms import PodTerm, PodTerms
-
-Int64s = npt.NDArray[np.int64]
-Mask = npt.NDArray[np.bool_]
-
-
-class PodCounter:
-    """How many pods of one kind each node has; `per_node` is int64 over rows, `total` their sum."""
-
-    __slots__ = ("__weakref__", "_counts", "log", "tallies", "total")
-
-    def __init__(self) -> None:
-        self._counts: Int64s = np.zeros(16, np.int64)
-        self.tallies: dict[str, DomainTally] = {}
-        self.log = ChangeLog()
-        self.total = 0
-
-    def add(self, row: int, difference: int) -> None:
-        """Adjust the count of a row."""
-        if row >= len(self._counts):
-            self._grow(row + 1)
-        self._counts[row] += difference
-        self.total += difference
-        self.log.append(row, difference)
-
-    def begin(self, pods: Mapping[int, int], size: int) -> None:
-        """Set the initial counts by row, before the first read. `size` rows are in use."""
-        self._counts = np.zeros(size, np.int64)
-        self._counts[np.fromiter(pods.keys(), np.intp, len(pods))] = np.fromiter(pods.values(), np.int64, len(pods))
-        self.total = sum(pods.values())
-
-    def per_node(self, size: int) -> Int64s:
-        """The counts of rows 0..size; a view, to be read only."""
-        if size > len(self._counts):
-            self._grow(size)
-        return self._counts[:size]
-
-    def _grow(self, size: int) -> None:
-        longer = np.zeros(size + size // 2, np.int64)
-        longer[: len(self._counts)] = self._counts
-        self._counts = longer
-
-
-class DomainTally:
-    """Sums a counter by the values of a label key, over the nodes in an optional mask.
-
-    Always pass a tally the same mask, with a new `mask_version` when it changes. Index 0 stands for nodes without the
-    label and is always 0.
-    """
-
-    __slots__ = ("_column_version", "_mask_version", "_position", "_sums", "column", "counter")
-
-    def __init__(self, counter: PodCounter, column: LabelColumn) -> None:
-        self.counter = counter
-        self.column = column
-        self._sums: Int64s = np.zeros(1, np.int64)
-        self._position = -1
-        self._column_version = -1
-        self._mask_version: Hashable = None
-
-    def sums(self, size: int, mask: Mask | None = None, mask_version: Hashable = None) -> Int64s:
-        """int64 over ids of the column; read only. `size` is the number of rows of the table."""
-        counter, column = self.counter, self.column
-        domains = len(column.values)
-        entries = None
-        if self._column_version == column.version and self._mask_version == mask_version:
-            entries = counter.log.entries(self._position)
-        if entries is None:
-            ids = column.ids[:size]
-            counts = counter.per_node(size)
-            if mask is not None:
-                ids, counts = ids[mask[:size]], counts[mask[:size]]
-            sums = np.bincount(ids, weights=counts, minlength=domains).astype(np.int64)
-            sums[0] = 0
-            self._sums = sums
-            self._column_version = column.version
-            self._mask_version = mask_version
-        else:
-            if domains > len(self._sums):
-                self._sums = np.concatenate([self._sums, np.zeros(domains - len(self._sums), np.int64)])
-            sums, ids = self._sums, column.ids
-            for row, difference in zip(*entries, strict=True):
-                domain = ids[row]
-                if domain and (mask is None or mask[row]):
-                    sums[domain] += difference
-        self._position = counter.log.end
-        return self._sums
 
 
 class MatchCounter(PodCounter):
@@ -131,12 +41,13 @@ class MatchCounter(PodCounter):
 class HeldTerm:
     """An affinity term of existing pods, with its weight if preferred, and a count of those pods per node."""
 
-    __slots__ = ("counter", "term", "weight")
+    __slots__ = ("counter", "tally", "term", "weight")
 
     def __init__(self, term: PodTerm, weight: int) -> None:
         self.term = term
         self.weight = weight
         self.counter = PodCounter()
+        self.tally: DomainTally | None = None
 
 
 _FEW: Final = 64
@@ -169,6 +80,7 @@ class Counters:
         self._terms: dict[str, SelectorIndex[HeldTerm, LabelClass]] = {
             kind: SelectorIndex(self._concerns, _label_of_term) for kind in self.held
         }
+        self._tallies: weakref.WeakValueDictionary[tuple[PodCounter, str], DomainTally] = weakref.WeakValueDictionary()
         self._prune_at = _FEW
         self.namespace_labels: Mapping[str, Mapping[str, str]] = {}
         self.namespaces_version = 0
@@ -203,11 +115,17 @@ class Counters:
         return counter
 
     def tally(self, counter: PodCounter, topology_key: str) -> DomainTally:
-        """Return the shared, unmasked tally of a counter for a topology key."""
-        tally = counter.tallies.get(topology_key)
+        """Return the shared, unmasked tally of a counter for a topology key. It lives while referenced."""
+        tally = self._tallies.get((counter, topology_key))
         if tally is None:
-            tally = counter.tallies[topology_key] = DomainTally(counter, self._table.labels(topology_key))
+            tally = self._tallies[counter, topology_key] = DomainTally(counter, self._table.labels(topology_key))
         return tally
+
+    def tally_of(self, held: HeldTerm) -> DomainTally:
+        """Return the tally of the pods that have a term, by the term's topology key."""
+        if held.tally is None:
+            held.tally = DomainTally(held.counter, self._table.labels(held.term.topology_key))
+        return held.tally
 
     def count(self, pod: PodInfo, row: int, sign: int) -> None:
         """Add (sign 1) or remove (-1) a pod on a row."""
@@ -313,9 +231,7 @@ class Counters:
         counters: dict[Hashable, PodCounter] = dict(self._match.items())
         for kind, terms in self.held.items():
             counters.update({(kind, *key): held.counter for key, held in terms.items()})
-        size = self._table.size
-        counts = {key: counter.per_node(size) for key, counter in counters.items()}
-        return {key: {int(r): int(c[r]) for r in np.flatnonzero(c)} for key, c in counts.items()}
+        return {key: dict(counter.by_row) for key, counter in counters.items()}
 
 
 def _enter(by_value: dict[str, dict[LabelClass, None]], label_class: LabelClass, key: str) -> None:

@@ -180,6 +180,10 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "settle_heap": "collect_and_freeze_heap",
     },
     "scheduler.app.shutdown": {"Ending": "ExitReason", "wind_down": "shut_down"},
+    "scheduler.cache.counters": {
+        "Int64s": "scheduler.cache.pod_counts.Int64s",
+        "Mask": "scheduler.cache.pod_counts.Mask",
+    },
     "scheduler.cache.nodes": {"NodeTable.stand_in": "substitute"},
     "scheduler.cache.nominations": {"Nominations.rivals": "competing", "Rivals": "NominatedPods"},
     "scheduler.cache.selector_index": {"Roll": "SelectorIndex"},

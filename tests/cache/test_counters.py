@@ -9,7 +9,8 @@ import numpy as np
 import pytest
 
 from scheduler.api.objects import Namespace
-from scheduler.cache.counters import PREFERRED, REQUIRED, REQUIRED_ANTI, DomainTally
+from scheduler.cache.counters import PREFERRED, REQUIRED, REQUIRED_ANTI
+from scheduler.cache.pod_counts import DomainTally
 from tests.builders import info, node, pod, pod_term, state
 
 BLUE = {"matchLabels": {"team": "blue"}}

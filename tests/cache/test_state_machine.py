@@ -10,8 +10,9 @@ from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, ru
 
 from scheduler.api.objects import ContainerStatus, Namespace, Node, Pod, PodStatus, Taint
 from scheduler.cache.changes import Change
-from scheduler.cache.counters import PREFERRED, REQUIRED, REQUIRED_ANTI, DomainTally
+from scheduler.cache.counters import PREFERRED, REQUIRED, REQUIRED_ANTI
 from scheduler.cache.nodes import NodeView
+from scheduler.cache.pod_counts import DomainTally
 from scheduler.cache.state import ClusterState
 from scheduler.framework.resultcache.row_cache import RowCache
 from tests.builders import NodeBuilder, node, pod, pod_term

@@ -15,7 +15,8 @@ from scheduler.framework.names import INTER_POD_AFFINITY
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
-    from scheduler.cache.counters import DomainTally, HeldTerm
+    from scheduler.cache.counters import HeldTerm
+    from scheduler.cache.pod_counts import DomainTally
     from scheduler.cache.pods import PodInfo
     from scheduler.cache.terms import PodTerm
     from scheduler.framework.explain.survey import Survey
@@ -92,7 +93,7 @@ def terms_of(survey: Survey) -> list[Term]:
     ]
     counters = survey.state.counters
     found += [
-        Term(EXISTING, index, (held.term,), counters.tally(held.counter, held.term.topology_key), _carrying(held))
+        Term(EXISTING, index, (held.term,), counters.tally_of(held), _carrying(held))
         for index, held in enumerate(counters.held_matching(REQUIRED_ANTI, shape.label_class))
     ]
     return found

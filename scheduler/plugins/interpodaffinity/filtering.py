@@ -15,8 +15,8 @@ from scheduler.plugins.interpodaffinity.terms import add_up
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from scheduler.cache.counters import DomainTally
     from scheduler.cache.nodes import NodeView
+    from scheduler.cache.pod_counts import DomainTally
     from scheduler.cache.shapes import LabelClass
     from scheduler.cache.state import ClusterState
     from scheduler.plugins.interpodaffinity.terms import OwnTerms
@@ -53,10 +53,7 @@ def affinity_codes(own: OwnTerms, state: ClusterState, label_class: LabelClass, 
 def existing_anti_affinity(state: ClusterState, label_class: LabelClass) -> list[DomainTally]:
     """Return tallies of the existing pods whose required anti-affinity matches the label class."""
     counters = state.counters
-    return [
-        counters.tally(held.counter, held.term.topology_key)
-        for held in counters.held_matching(REQUIRED_ANTI, label_class)
-    ]
+    return [counters.tally_of(held) for held in counters.held_matching(REQUIRED_ANTI, label_class)]
 
 
 def any_keeps_hostname_free(state: ClusterState) -> bool:

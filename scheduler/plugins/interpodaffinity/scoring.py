@@ -14,9 +14,9 @@ from scheduler.plugins.interpodaffinity.terms import add_up
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from scheduler.cache.counters import DomainTally
     from scheduler.cache.labels import LabelColumn
     from scheduler.cache.nodes import NodeView
+    from scheduler.cache.pod_counts import DomainTally
     from scheduler.cache.shapes import LabelClass
     from scheduler.cache.state import ClusterState
     from scheduler.plugins.interpodaffinity.terms import OwnTerms
@@ -40,10 +40,10 @@ def topology_scores(own: OwnTerms, state: ClusterState, label_class: LabelClass,
     def weighted() -> Iterator[tuple[DomainTally, int]]:
         yield from own.preferred
         for held in counters.held_matching(PREFERRED, label_class):
-            yield counters.tally(held.counter, held.term.topology_key), held.weight
+            yield counters.tally_of(held), held.weight
         if hard_weight > 0:
             for held in counters.held_matching(REQUIRED, label_class):
-                yield counters.tally(held.counter, held.term.topology_key), hard_weight
+                yield counters.tally_of(held), hard_weight
 
     return add_up(weighted(), state.nodes.size)
 

@@ -18,8 +18,9 @@ if TYPE_CHECKING:
     import numpy as np
     import numpy.typing as npt
 
-    from scheduler.cache.counters import DomainTally, MatchCounter
+    from scheduler.cache.counters import MatchCounter
     from scheduler.cache.labels import LabelColumn
+    from scheduler.cache.pod_counts import DomainTally
     from scheduler.cache.shapes import LabelClass, PodShape
     from scheduler.cache.state import ClusterState
 
