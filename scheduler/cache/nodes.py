@@ -121,6 +121,7 @@ class NodeTable(ResourceColumns):
     def set(self, node: Node) -> tuple[int, Change]:
         """Add or replace a node, and return its row and changes. Raises QuantityError before changing anything."""
         amounts = allocatable_amounts(node)
+        node = self.images.deduplicated(node)
         name = node.metadata.name
         row = self.rows.get(name)
         if row is None:

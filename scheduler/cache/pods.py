@@ -110,7 +110,7 @@ def _shared(types: tuple[str, ...]) -> tuple[str, ...]:
 
 
 def pod_info(pod: Pod, shapes: ShapeTable) -> PodInfo:
-    """Build the record of a pod."""
+    """Build the record of a pod. Texts that many pods have in common are interned."""
     meta, spec, status = pod.metadata, pod.spec, pod.status
     shape = shapes.shape(pod)
     target = scheduled = None
@@ -120,20 +120,20 @@ def pod_info(pod: Pod, shapes: ShapeTable) -> PodInfo:
         types = _shared(tuple([condition.type for condition in status.conditions]))
     return PodInfo(
         uid=meta.uid,
-        namespace=meta.namespace,
+        namespace=shape.namespace,
         name=meta.name,
         shape=shape,
         usage=shapes.usage(shape, pod),
-        node_name=spec.node_name,
+        node_name=sys.intern(spec.node_name),
         nominated_node_name=status.nominated_node_name,
-        scheduler_name=spec.scheduler_name,
+        scheduler_name=sys.intern(spec.scheduler_name),
         priority=pod_priority(pod),
         priority_class_name=sys.intern(spec.priority_class_name),
-        preemption_policy=spec.preemption_policy,
+        preemption_policy=spec.preemption_policy and sys.intern(spec.preemption_policy),
         created=parse_time(meta.creation_timestamp) if meta.creation_timestamp else 0.0,
         start_time=parse_time(status.start_time) if status.start_time else None,
         terminating=is_terminating(pod),
-        phase=status.phase,
+        phase=sys.intern(status.phase),
         resource_version=meta.resource_version,
         generation=meta.generation,
         scheduled_condition=scheduled,

@@ -34,3 +34,11 @@ def test_the_version_moves_with_images_only():
     assert cluster.nodes.images.version == version
     cluster.set_node(node("b").image("x:1", size=10).build())
     assert cluster.nodes.images.version != version
+
+
+def test_nodes_share_equal_image_entries_and_keep_different_ones():
+    built = [node(name).image("app:1", size=size).build() for name, size in (("a", 10), ("b", 10), ("c", 20))]
+    nodes = state(built).nodes
+    assert list(nodes) == built
+    first, second, third = (each.status.images[0] for each in nodes)
+    assert first is second is not third

@@ -83,11 +83,12 @@ class ImageLocality(ScorePlugin):
             if state is not None:
                 spread = float(len(state.rows)) / float(table.count)
                 sums[state.indices()] += int(float(state.size) * spread)
-        upper = MAX_CONTAINER_THRESHOLD * len(images)
-        if not images or not sums.any():
-            return np.zeros(len(nodes), np.int64)
-        clamped = np.clip(sums[nodes.rows], MIN_THRESHOLD, upper)
-        scores: Scores = MAX_NODE_SCORE * (clamped - MIN_THRESHOLD) // (upper - MIN_THRESHOLD)
+        scores = np.zeros(len(nodes), np.int64)
+        sums = sums[nodes.rows]
+        above = (sums > MIN_THRESHOLD).nonzero()[0]  # usually few nodes have an application's image
+        if len(above):
+            upper = MAX_CONTAINER_THRESHOLD * len(images)
+            scores[above] = MAX_NODE_SCORE * (np.minimum(sums[above], upper) - MIN_THRESHOLD) // (upper - MIN_THRESHOLD)
         return scores
 
 
