@@ -11,6 +11,7 @@ from scheduler.cache.amounts import amounts
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
+    from collections.abc import Set as AbstractSet
 
     from scheduler.cache.nodes import NodeTable
     from scheduler.cache.pods import PodInfo, PodTable
@@ -92,6 +93,11 @@ class Nominations:
         """The names of all nodes with a nominated pod."""
         return list(self._by_node)
 
+    def exempt(self, pod: PodInfo, assigned: PodTable) -> AbstractSet[str]:
+        """Return the UIDs of the nominated pods that never compete with a pod: itself, and the assigned ones."""
+        uids = assigned.among(self._by_uid.keys())
+        return uids | {pod.uid} if pod.uid in self._by_uid else uids
+
     def competing(self, pod: PodInfo, table: NodeTable, assigned: PodTable) -> NominatedPods:
         """Return the other pods of equal or higher priority that are nominated to existing nodes.
 
@@ -100,10 +106,8 @@ class Nominations:
         columns = self._columns
         rows = columns.rows(table)
         hit = (columns.priorities >= pod.priority) & (rows >= 0)
-        for uid in (pod.uid, *assigned.among(self._by_uid.keys())):
-            place = columns.places.get(uid)
-            if place is not None:
-                hit[place] = False
+        for uid in self.exempt(pod, assigned):
+            hit[columns.places[uid]] = False
         places = np.flatnonzero(hit)
         return NominatedPods(rows[places], columns.taken[places], columns.usages)
 

@@ -101,7 +101,8 @@ class PodShape:
       pending pod's resize status is included, since it affects scoring (but not filtering).
     - `terms`, `error`: the valid lists of affinity terms, and why any were omitted.
     - `memo`: values that plugins derive from the shape, by plugin name.
-    - `shared_memo`: the `memo` of `shared`, which in-tree plugins use.
+    - `shared_memo`: values that in-tree plugins derive from `shared`. They may grow with the cluster, so it is cleared
+      when a profile's cache evicts the shape.
     - `common`: the memo of the `body`, for values independent of labels and required node affinity.
     """
 
@@ -129,11 +130,12 @@ class PodShape:
         self.pod = replace(body.pod, metadata=replace(body.pod.metadata, labels=label_class.labels))
         self.label_class = label_class
         self.memo: dict[str, Any] = {}
+        self.shared_memo: dict[str, Any] = {}
         self._take(body)
 
     def _take(self, body: PodBody) -> None:
         self.body = body
-        self.common, self.shared_memo = body.memo, self.memo
+        self.common = body.memo
         self.terms, self.error = body.terms, body.error
         self.usage, self.volumes = body.usage, body.volumes
 
@@ -182,7 +184,7 @@ class SinglePodShape(PodShape):
         self.key, self.label_class = shared.key, shared.label_class
         self._pinned, self._most_pinned = None, _FEW
         self._take(shared.body)
-        self.shared_memo = shared.memo
+        self.shared_memo = shared.shared_memo
 
     @property
     def shared(self) -> PodShape:
@@ -208,7 +210,7 @@ class PinnedShape(PodShape):
         self.node_name = node_name
         self._pinned = None
         self.label_class = template.label_class
-        self.memo = {}
+        self.memo, self.shared_memo = {}, {}
         self._take(template.body)
 
     @property
@@ -223,10 +225,10 @@ class PinnedShape(PodShape):
 
 
 def _anonymous(pod: Pod) -> Pod:
-    """Return a pod without its identity, node, group, labels and status, except a pending pod's resize status."""
+    """Return a pod without identity, node, group, labels, annotations and status, but with a pending resize."""
     return replace(
         pod,
-        metadata=replace(pod.metadata, name="", uid="", resource_version="", labels={}),
+        metadata=replace(pod.metadata, name="", uid="", resource_version="", labels={}, annotations={}),
         spec=replace(pod.spec, node_name="", scheduling_group=None),
         status=(_resize_of(pod) if not pod.spec.node_name else None) or PodStatus(),
     )

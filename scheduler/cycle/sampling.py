@@ -88,6 +88,10 @@ class FeasiblePositions:
         surplus = positions.item((first + wanted) % len(positions))
         return _rows_at(order, positions, first, wanted), _wrapped(order, start, (surplus - start) % len(order))
 
+    def vectors(self) -> list[Rows]:
+        """Return the vectors, for `Footprint`."""
+        return [rows for rows in (self._order, self._feasible, self._positions) if rows is not None]
+
     def _find(self, order: Rows, fitting: Rows) -> None:
         fits = np.zeros(int(np.maximum.reduce(order, initial=-1)) + 1, np.bool_)
         fits[fitting] = True

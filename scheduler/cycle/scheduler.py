@@ -242,7 +242,7 @@ class Scheduler:
         - *Pending pods* are retried after their backoff (event ProfileUpdate), with the new PreEnqueue plugins and
           queueing hints. Pods of other profiles do not move.
         - *Cached filter results and scores* belong to the profile, so they start empty. Data that plugins compile from
-          a shape stays cached, keyed by their arguments.
+          a shape may stay cached, keyed by their arguments.
         - *Extenders* and event recorders belong to the process. Metric series continue under the same names.
         """
         name = profile.name

@@ -7,9 +7,11 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from scheduler.assembly.profiles import build_profiles
 from scheduler.cache.nodes import NodeView
 from scheduler.config.args.registry import IN_TREE_ARGS
 from scheduler.config.features import FeatureGates
+from scheduler.config.load import default_config
 from scheduler.framework.cycle import Cycle
 from scheduler.framework.events import ActionType
 from scheduler.framework.handle import Handle
@@ -23,6 +25,7 @@ if TYPE_CHECKING:
     from scheduler.cache.state import ClusterState
     from scheduler.framework.events import EventHint
     from scheduler.framework.interface import FilterPlugin, Plugin, ScorePlugin
+    from scheduler.framework.runtime.profile import Profile
     from scheduler.framework.status import Status
     from tests.builders import PodBuilder
 
@@ -42,6 +45,12 @@ def handle(cluster: ClusterState, *, gates: Mapping[str, bool] = MappingProxyTyp
         binder=UnusedBinder(),
         feature_enabled=lambda name: gates[name] if name in gates else defaults.enabled(name),
     )
+
+
+def default_profile(cluster: ClusterState) -> Profile:
+    """The default profile, on a cluster."""
+    (profile,) = build_profiles(default_config(feature_gates=FeatureGates()), IN_TREE, handle(cluster)).values()
+    return profile
 
 
 def in_tree(name: str, cluster: ClusterState) -> Plugin:

@@ -10,13 +10,14 @@ import pytest
 
 from scheduler.api.objects import ObjectMeta, Service, ServiceSpec
 from scheduler.config.plugins import IN_TREE_PLUGINS
+from scheduler.cycle.algorithm import Algorithm
 from scheduler.framework.cycle import Cycle
 from scheduler.framework.events import ActionType, EventResource
 from scheduler.framework.interface import EnqueueExtensions, FilterPlugin, PreFilterPlugin, PreScorePlugin, ScorePlugin
 from scheduler.framework.status import SKIP, Status
 from scheduler.plugins.registry import IN_TREE
 from tests.builders import expression, info, node, pod, pod_term, state, term
-from tests.plugins.harness import in_tree
+from tests.plugins.harness import default_profile, in_tree
 
 ZONE = "topology.kubernetes.io/zone"
 LABELS = ({"app": "web"}, {"app": "db"}, {"app": "web", "index": "1"}, {})
@@ -142,3 +143,18 @@ def test_hints_for_a_pod_are_those_for_one_with_other_labels(name, kind):
         for old, new in occasions(hint, events(cluster).get(hint.resource, ())):
             said = [hint.hint(one, old, new) for one in waiting]
             assert said == [said[0]] * len(LABELS)
+
+
+@pytest.mark.parametrize("name", ["spread", "soft", "spread by its own labels", "near", "apart", "prefers"])
+def test_a_pod_is_not_decided_with_the_counts_of_one_with_other_labels(name):
+    cluster = cluster_of()
+    profile, algorithm = default_profile(cluster), Algorithm(cluster, strict=True)
+    cluster.remove_pod(pod("q2").build().metadata.uid)
+
+    def decide(with_profile, labels):
+        decision = algorithm.decide(with_profile, info(PODS[name].label(**labels), cluster))
+        return decision.feasible.tolist(), decision.totals.tolist()
+
+    for labels in LABELS:
+        for _ in range(3):
+            assert decide(profile, labels) == decide(profile.aside(), labels)

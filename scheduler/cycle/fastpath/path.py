@@ -90,7 +90,9 @@ def _why_ineligible(profile: Profile, cycle: Cycle, *, details: bool) -> Fallbac
         return Fallback.EXTENDERS
     if cycle.within is not None:
         return Fallback.PLACEMENT
-    if len(cycle.state.nominations) or cycle.pod.nominated_node_name in cycle.state.nodes.rows:
+    if cycle.pod.nominated_node_name in cycle.state.nodes.rows:
+        return Fallback.NOMINATED_PODS
+    if isinstance(cycle.shape, PinnedShape) and cycle.state.nominations.on_node(cycle.shape.node_name):
         return Fallback.NOMINATED_PODS
     return None if profile.score else Fallback.NO_SCORE_PLUGINS
 

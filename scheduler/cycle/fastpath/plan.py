@@ -22,11 +22,14 @@ from scheduler.framework.runtime.scoring import plan_of
 from scheduler.framework.status import Code
 
 if TYPE_CHECKING:
+    from collections.abc import Iterator
+
     from scheduler.cache.nodes import NodeView
     from scheduler.cycle.decision import TopScores
     from scheduler.framework.cycle import Cycle
     from scheduler.framework.diagnosis import Rejections
     from scheduler.framework.plugin_metrics import PluginRecorder
+    from scheduler.framework.resultcache.footprint import Vector
     from scheduler.framework.resultcache.shape_cache import ShapeCache
     from scheduler.framework.runtime.pre_filter import PreFilterOutcome
     from scheduler.framework.runtime.profile import Profile
@@ -36,7 +39,7 @@ Int64s = npt.NDArray[np.int64]
 
 
 class FastPlan:
-    """Filters and scores the pods of one shape for one profile, when there are no nominated pods and no extenders.
+    """Filters and scores the pods of one shape for one profile without extenders.
 
     In cycles that time plugins, a cached result is recorded with a duration of zero.
 
@@ -105,6 +108,10 @@ class FastPlan:
             return None
         if cycle.sampled:
             self._time_filters(rejections, selection, spent)
+        if len(cycle.state.nominations):
+            selection = self._shared.nominated.select(cycle, rejections, selection)
+            if not all(status.rejected for status in rejections.overrides.values()):
+                return None
         return selection
 
     def prepare(self, cycle: Cycle, view: NodeView) -> bool:
@@ -139,6 +146,10 @@ class FastPlan:
         if sampled:
             for point, plugin, code, seconds in self._durations:
                 recorder.plugin(point, plugin, code, seconds)
+
+    def vectors(self) -> Iterator[Vector]:
+        """Yield the vectors, for `Footprint`."""
+        return self._shared.vectors()
 
     def _bind_series(self, recorder: PluginRecorder) -> None:
         self._recorder = recorder

@@ -15,13 +15,15 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 import numpy as np
 import numpy.typing as npt
 
+from scheduler.cycle.fastpath.nominated import NominatedNodes
 from scheduler.cycle.fastpath.top_scores import TopNodes
 from scheduler.framework.interface import FilterPlugin, ScorePlugin
-from scheduler.framework.runtime.filtering import Selection, apply_in_order
+from scheduler.framework.resultcache.footprint import Vector, vectors_in
+from scheduler.framework.runtime.filtering import Selection, selection_of
 from scheduler.framework.runtime.scoring import add_scores, cached_total, normalized_total
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Hashable
+    from collections.abc import Callable, Hashable, Iterator
 
     from scheduler.cache.nodes import NodeView
     from scheduler.cycle.decision import TopScores
@@ -136,6 +138,7 @@ class SharedPlan:
         "_sum",
         "_top_nodes",
         "_versions",
+        "nominated",
         "parts",
         "plan",
     )
@@ -143,6 +146,7 @@ class SharedPlan:
     def __init__(self, cycle: Cycle, cache: ShapeCache, filters: list[FilterPlugin], plan: Plan) -> None:
         self.parts = _parts(cache, filters)
         self.plan = plan
+        self.nominated = NominatedNodes(filters)
         self._filter_rows = _CacheGroup(
             [
                 _CachedPlugin(plugin, rows, plugin.filter, plugin.code_at)
@@ -191,10 +195,7 @@ class SharedPlan:
         for recent, cached in self._recent:
             if all(map(is_, recent, results)):
                 return cached
-        asked, left = apply_in_order(cycle.filters, rejections)
-        feasible = np.flatnonzero(left)
-        feasible.flags.writeable = False
-        found = Selection([], feasible, asked)
+        found = selection_of(cycle.filters, rejections, [])
         if all(codes is None or not codes.flags.writeable for codes in results):
             self._recent.append((results, found))
         return found
@@ -211,6 +212,13 @@ class SharedPlan:
             assert static is not None
             return self._top_nodes.top_scores(selection, static, normalized or 0, view)
         return add_scores(plan.others, profile, cycle, view, cached_total(static, normalized, view))
+
+    def vectors(self) -> Iterator[Vector]:
+        """Yield the vectors other than the row caches and their sum, for `Footprint`."""
+        for results, selection in self._recent:
+            yield selection.feasible
+            yield from (codes for codes in results if codes is not None)
+        yield from vectors_in((self._top_nodes, self.nominated))
 
 
 def _parts(cache: ShapeCache, filters: list[FilterPlugin]) -> list[tuple[FilterPlugin, RowCache | None]]:

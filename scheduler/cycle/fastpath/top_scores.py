@@ -15,6 +15,7 @@ from scheduler.kernels.rows import leaders
 
 if TYPE_CHECKING:
     from scheduler.cache.nodes import NodeView
+    from scheduler.framework.resultcache.footprint import Vector
     from scheduler.framework.resultcache.score_sum import ScoreSum
     from scheduler.framework.runtime.filtering import Selection
 
@@ -39,6 +40,10 @@ class TopNodes:
         self._catch_up(selection, static)
         version = self._sum.version
         return TopScores(self._rows, partial(self._best, version), partial(self._totals, version, static, added, view))
+
+    def vectors(self) -> list[Vector]:
+        """Return the vectors, for `Footprint`."""
+        return [self._rows] if self._selection is None else [self._rows, self._selection.feasible]
 
     def _catch_up(self, selection: Selection, static: Int64s) -> None:
         version, row = self._sum.version, self._sum.row

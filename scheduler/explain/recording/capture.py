@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 import numpy.typing as npt
+from msgspec.structs import replace
 
 from scheduler.cache.versions import memory_of
 from scheduler.explain.recording.packing import pack
@@ -22,6 +23,7 @@ if TYPE_CHECKING:
     from scheduler.framework.cycle import Cycle
     from scheduler.framework.diagnosis import Rejections
     from scheduler.framework.interface import FilterPlugin
+    from scheduler.framework.resultcache.row_cache import RowCache
     from scheduler.framework.resultcache.shape_cache import ShapeCache
     from scheduler.framework.status import Status
 
@@ -55,8 +57,8 @@ def details(attempt: Attempted, decision: Decision, ledger: Ledger, packer: Pack
     versions: list[Version] = []
     made: list[MadeScores] = []
     if cache is not None and decision.scored:
-        plan = _plan(attempt, decision, cache)
-        versions = [rows.hold(ledger) for rows in plan.rows]
+        plan, caches = _plan(attempt, decision, cache)
+        versions = [rows.hold(ledger) for rows in caches]
         trace = cycle.trace
         assert trace is not None
         if trace.scores or trace.given or plan.loose:
@@ -110,15 +112,16 @@ def _worded(plugin: FilterPlugin, cycle: Cycle, code: int) -> Status:
     return plugin.status(cycle, code).by(plugin.name)
 
 
-def _plan(attempt: Attempted, decision: Decision, cache: ShapeCache) -> ScorePlan:
-    """The plan of the shape, which is the same for most cycles."""
+def _plan(attempt: Attempted, decision: Decision, cache: ShapeCache) -> tuple[ScorePlan, tuple[RowCache, ...]]:
+    """Return the shape's plan and its row caches. The plan omits them, so that a record does not keep them alive."""
     trace = attempt.cycle.trace
     assert trace is not None
     skipped, given = decision.pre_score_skipped, tuple([scores[0].name for scores in trace.scores])
-    plan: ScorePlan | None = cache.memo.get((skipped, given))
-    if plan is None:
-        plan = cache.memo[skipped, given] = _new_plan(attempt, skipped, given, cache)
-    return plan
+    known: tuple[ScorePlan, tuple[RowCache, ...]] | None = cache.memo.get((skipped, given))
+    if known is None:
+        plan = _new_plan(attempt, skipped, given, cache)
+        known = cache.memo[skipped, given] = replace(plan, rows=()), plan.rows
+    return known
 
 
 def _new_plan(attempt: Attempted, skipped: frozenset[str], given: tuple[str, ...], cache: ShapeCache) -> ScorePlan:

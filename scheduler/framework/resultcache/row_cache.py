@@ -37,6 +37,7 @@ class RowCache(Versioned):
         "__weakref__",
         "_statuses",
         "_statuses_version",
+        "_uniform",
         "depends",
         "epoch",
         "mask",
@@ -52,11 +53,12 @@ class RowCache(Versioned):
         self.version = 0
         self.users = 0
         self.patched: int | npt.NDArray[np.intp] | None = None
-        self.mask = int(depends | Change.NODE)  # every entry depends on its node's existence
+        self.mask = int(depends) | int(Change.NODE)  # every entry depends on its node's existence
         self.position = -1
         self.epoch: Hashable = None
         self._statuses: dict[int, Status] = {}
         self._statuses_version = -1
+        self._uniform: tuple[int, int | None] = -1, None
 
     def is_current(self, table: NodeTable, epoch: Hashable) -> bool:
         """Return whether the vector needs no refresh."""
@@ -117,8 +119,10 @@ class RowCache(Versioned):
         """Return the value that all entries share, or None."""
         if self.vector is None or not len(self.vector):
             return None
-        lowest, highest = bounds(self.vector)
-        return lowest if lowest == highest else None
+        if self._uniform[0] != self.version:  # many shapes may share this cache
+            lowest, highest = bounds(self.vector)
+            self._uniform = self.version, (lowest if lowest == highest else None)
+        return self._uniform[1]
 
     def words(self, word: Callable[[int], Status]) -> Mapping[int, Status]:
         """Return a status for at least each non-zero code in the vector, calling `word` once per code."""

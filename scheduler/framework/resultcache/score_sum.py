@@ -53,6 +53,10 @@ class ScoreSum:
             add_up(self._total, rows, [_scores(cache) for cache in self._caches], self._weights)
         return self._total
 
+    def vectors(self) -> tuple[Int64s]:
+        """Return the vector, for `Footprint`."""
+        return (self._total,)
+
     def _stale_rows(self, versions: list[int]) -> int | npt.NDArray[np.intp] | None:
         """Return the stale row or rows, or None for all."""
         if not self._seen:

@@ -12,17 +12,21 @@ import numpy.typing as npt
 
 from scheduler.cache.shapes import PinnedShape, PodBody, PodShape, SinglePodShape
 from scheduler.framework.plugin_metrics import FILTER, SCORE
+from scheduler.framework.resultcache.footprint import Footprint, Vector, vectors_in
 from scheduler.framework.resultcache.row_cache import RowCache
 from scheduler.framework.resultcache.score_sum import ScoreSum
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Hashable
+    from collections.abc import Callable, Hashable, Iterator
 
     from scheduler.framework.cycle import Cycle
     from scheduler.framework.interface import FilterPlugin, ScorePlugin
 
 Int64s = npt.NDArray[np.int64]
 T = TypeVar("T")
+
+MAX_BYTES: Final = 24 << 20
+"""The default memory limit of a profile's `ShapeCaches`."""
 
 
 class Shared:
@@ -91,6 +95,14 @@ class ShapeCache:
             cache.users -= 1
             if not cache.users:
                 cache.before_change()
+        self.memo.clear()  # a plan refers back to this cache, which would keep the vectors until garbage collection
+
+    def vectors(self) -> Iterator[Vector]:
+        """Yield the vectors that this cache keeps alive."""
+        for cache in (*self._filters.values(), *self._scores.values()):
+            if cache.vector is not None:
+                yield cache.vector
+        yield from vectors_in((self._sum, *self.memo.values()))
 
     def raw_scores(self, plugin: ScorePlugin, cycle: Cycle) -> Int64s:
         """Raw scores over all rows; read only."""
@@ -138,17 +150,29 @@ def _scores(cache: RowCache) -> Int64s:
 
 
 class ShapeCaches:
-    """An LRU cache of `ShapeCache` objects.
+    """An LRU cache of `ShapeCache` objects, for at most `limit` shapes with `max_bytes` of vectors.
+
+    Shapes are measured a few at a time, so the newest may exceed `max_bytes`. A few always stay, whatever their size.
 
     Shapes that differ only in labels share one, unless a plugin `sees_labels`. With `by_content`, for cached
     out-of-tree plugins, only pods with equal `content_key` do. `memo` holds values that are valid for the whole
     profile.
     """
 
-    __slots__ = ("_by_body", "_by_content", "_by_shape", "_limit", "_pinned", "_sees_labels", "_shared", "memo")
+    __slots__ = (
+        *("_by_body", "_by_content", "_by_shape", "_footprint", "_limit", "_lookups", "_max_bytes", "_pinned"),
+        *("_sees_labels", "_shared", "_used", "memo"),
+    )
 
-    def __init__(self, limit: int, *, sees_labels: bool = True, by_content: bool = False) -> None:
+    def __init__(
+        self, limit: int, *, sees_labels: bool = True, by_content: bool = False, max_bytes: int = MAX_BYTES
+    ) -> None:
         self._limit = limit
+        self._max_bytes = max_bytes
+        self._footprint: Footprint[PodShape | ShapeCache] = Footprint()
+        self._used: dict[PodShape, ShapeCache] = {}
+        """The shapes that were looked up since they were last measured."""
+        self._lookups = 0
         self._sees_labels = sees_labels or by_content
         self._by_content: WeakValueDictionary[bytes, PodShape] | None = WeakValueDictionary() if by_content else None
         """The shape whose cache serves all pods with the same `content_key`."""
@@ -170,6 +194,10 @@ class ShapeCaches:
         cache = self._by_shape.get(shape)
         if cache is not None:
             self._by_shape.move_to_end(shape)
+            self._lookups += 1
+            if self._lookups > _LOOKUPS_PER_TRIM:  # vectors also grow when nodes are added
+                self._trim()
+            self._used[shape] = cache
             return cache
         if isinstance(shape, PinnedShape):
             return self._of_pinned(shape)
@@ -178,12 +206,25 @@ class ShapeCaches:
             owner = shape.shared if owners is None else owners.setdefault(shape.content_key(), shape)
             if owner is not shape:
                 return self.of(owner)
+        if len(self._used) >= _SHAPES_PER_TRIM:
+            self._trim()
         cache = None if self._sees_labels else self._by_body.get(shape.body)
         if cache is None:
             cache = ShapeCache(self._shared)
             if not self._sees_labels:
                 self._by_body[shape.body] = cache
+        self._used[shape] = cache
         return self._add(self._by_shape, self._limit, shape, cache)
+
+    def _trim(self) -> None:
+        """Measure the shapes that were used, and evict the oldest until the rest fit."""
+        for shape in self._used:
+            self._footprint.set(shape, list(vectors_in(shape.shared_memo.values())))
+        for cache in set(self._used.values()):
+            self._footprint.set(cache, list(cache.vectors()))
+        self._used, self._lookups = {}, 0
+        while self._footprint.bytes > self._max_bytes and len(self._by_shape) > _FEWEST:
+            self._drop(self._by_shape)
 
     def _of_pinned(self, shape: PinnedShape) -> ShapeCache:
         cache = self._pinned.get(shape)
@@ -202,14 +243,21 @@ class ShapeCaches:
     def _drop(self, latest: _Latest) -> None:
         """Evict the least recently used shape."""
         shape, cache = latest.popitem(last=False)
+        self._used.pop(shape, None)
+        self._footprint.remove(shape)
+        shape.shared_memo.clear()
         cache.users -= 1
         if not cache.users:
             if self._by_body.get(shape.body) is cache:
                 del self._by_body[shape.body]
+            self._footprint.remove(cache)
             cache.close()
 
 
 _Latest = OrderedDict[PodShape, ShapeCache]
 
+_FEWEST: Final = 4
+_SHAPES_PER_TRIM: Final = 8
+_LOOKUPS_PER_TRIM: Final = 4096
 _MOST_PINNED: Final = 8
 _PINNED: Final = "pinned"

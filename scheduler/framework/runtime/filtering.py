@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from functools import partial
+from functools import lru_cache, partial
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
@@ -53,9 +53,14 @@ def filter_nodes(profile: Profile, cycle: Cycle, filters: list[FilterPlugin], al
         if codes is not None:
             rejections.verdicts.append((plugin, codes))
     if len(cycle.state.nominations):
-        consider = consider_nominated_pods if by_amounts_only(filters) else _consider_nominations
-        consider(cycle, filters, rejections)
+        apply_nominations(cycle, filters, rejections)
     return rejections
+
+
+def apply_nominations(cycle: Cycle, filters: list[FilterPlugin], rejections: Rejections) -> None:
+    """Refilter the nodes with competing nominations. A new rejection replaces `verdicts` or adds an override."""
+    consider = consider_nominated_pods if by_amounts_only(filters) else _consider_nominations
+    consider(cycle, filters, rejections)
 
 
 def feasible_mask(rejections: Rejections) -> Mask:
@@ -78,6 +83,22 @@ class Selection(NamedTuple):
     feasible: npt.NDArray[np.intp]
     asked: list[int]
 
+    def vectors(self) -> tuple[npt.NDArray[np.intp]]:
+        """Return the vector, for `Footprint`."""
+        return (self.feasible,)
+
+
+def rows_in(mask: Mask) -> npt.NDArray[np.intp]:
+    """Return the rows in a mask, read-only. Most shapes fit on the same nodes, and then share one array."""
+    return _rows_in(mask.tobytes())
+
+
+@lru_cache(maxsize=8)
+def _rows_in(mask: bytes) -> npt.NDArray[np.intp]:
+    rows = np.frombuffer(mask, np.bool_).nonzero()[0]
+    rows.flags.writeable = False
+    return rows
+
 
 def select(cycle: Cycle, filters: list[FilterPlugin], rejections: Rejections, cache: ShapeCache) -> Selection:
     """Return the feasible nodes, cached until a filter result changes. All nodes must have been evaluated."""
@@ -91,13 +112,16 @@ def select(cycle: Cycle, filters: list[FilterPlugin], rejections: Rejections, ca
         versions += (plugin, rows.version)
     known: Selection | None = cache.memo.get(Selection) if cacheable else None
     if known is None or known.versions != versions:
-        asked, left = apply_in_order(filters, rejections)
-        feasible = np.flatnonzero(feasible_mask(rejections) if rejections.overrides else left)
-        feasible.flags.writeable = False
-        known = Selection(versions, feasible, asked)
+        known = selection_of(filters, rejections, versions)
         if cacheable:
             cache.memo[Selection] = known
     return known
+
+
+def selection_of(filters: list[FilterPlugin], rejections: Rejections, versions: list[object]) -> Selection:
+    """Compute the selection from the verdicts and overrides."""
+    asked, left = apply_in_order(filters, rejections)
+    return Selection(versions, rows_in(feasible_mask(rejections) if rejections.overrides else left), asked)
 
 
 def apply_in_order(filters: list[FilterPlugin], rejections: Rejections) -> tuple[list[int], Mask]:
@@ -183,7 +207,9 @@ def _consider_nominations(cycle: Cycle, filters: list[FilterPlugin], rejections:
         if not others:
             continue
         with state.what_if() as trial:
-            status = _with_nominated(cycle, trial, others, name, partial(filter_row, cycle, filters, row))
+            for other in others:
+                trial.add(other, name)
+            status = try_row(cycle, trial, [], row, partial(filter_row, cycle, filters, row))
         if status is not None:
             rejections.overrides[row] = status
 

@@ -38,7 +38,7 @@ if TYPE_CHECKING:
 P = TypeVar("P", bound=Plugin)
 
 _SHAPES: Final = 512
-"""The number of shapes that a profile caches. Each takes about 0.2 MB at 5,000 nodes."""
+"""The most shapes that a profile caches. On a large cluster, the limit on bytes applies first."""
 
 
 class Profile:

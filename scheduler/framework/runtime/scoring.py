@@ -19,6 +19,7 @@ from scheduler.framework.status import PluginError
 if TYPE_CHECKING:
     from scheduler.framework.cycle import Cycle
     from scheduler.framework.interface import PreScorePlugin, ScorePlugin
+    from scheduler.framework.resultcache.footprint import Vector
     from scheduler.framework.resultcache.shape_cache import ShapeCache
     from scheduler.framework.runtime.profile import Profile
     from scheduler.framework.status import Status
@@ -102,6 +103,10 @@ class _Normalized(NamedTuple):
     feasible: Rows | None
     versions: list[int]
     total: Int64s | int
+
+    def vectors(self) -> list[Vector]:
+        """Return the vectors, for `Footprint`."""
+        return [part for part in (self.feasible, self.total) if isinstance(part, np.ndarray)]
 
 
 def plan_of(profile: Profile, cycle: Cycle, skipped: frozenset[str]) -> Plan:

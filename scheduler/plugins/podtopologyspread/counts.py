@@ -7,15 +7,17 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 import numpy as np
 
 from scheduler.api.selectors import NOTHING
-from scheduler.cache.counters import DomainTally, MatchCounter
+from scheduler.cache.pod_counts import DomainTally
+from scheduler.framework.resultcache.footprint import Vector, vectors_in
 from scheduler.plugins.podtopologyspread.inclusion import Inclusion
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Hashable
+    from collections.abc import Callable, Hashable, Iterable, Iterator
 
     import numpy.typing as npt
 
     from scheduler.api.selectors import Selector
+    from scheduler.cache.counters import MatchCounter
     from scheduler.cache.labels import LabelColumn
     from scheduler.cache.nodes import NodeTable
     from scheduler.cache.shapes import LabelClass, PodShape
@@ -96,6 +98,10 @@ class CachedVectors:
             found.flags.writeable = False
         return found
 
+    def vectors(self) -> Iterable[Vector]:
+        """Return the vectors, for `Footprint`."""
+        return self._by_kind.values()
+
 
 class SpreadCounts:
     """The counts for either the Filter constraints or the Score constraints of a shape.
@@ -152,6 +158,10 @@ class SpreadCounts:
         """Refresh the masks of included nodes."""
         for inclusion in self._inclusions.values():
             inclusion.refresh(table)
+
+    def vectors(self) -> Iterator[Vector]:
+        """Yield the vectors, for `Footprint`."""
+        return vectors_in((self.codes, self.prepared, *self._inclusions.values(), *(item.tally for item in self.items)))
 
 
 def matching_pods(state: ClusterState, namespace: str, selector: Selector) -> MatchCounter:

@@ -68,6 +68,10 @@ class Inclusion:
             found = self._domains[column.key] = (versions, np.flatnonzero(present))
         return found[1]
 
+    def vectors(self) -> list[npt.NDArray[Any]]:
+        """Return the vectors, for `Footprint`."""
+        return [] if self.mask is None else [self.mask, *(ids for _, ids in self._domains.values())]
+
     def _included(self, view: NodeView) -> Mask | None:
         if not self._keys and self._affinity is None and self._tolerations is None:
             return None

@@ -20,6 +20,7 @@ from scheduler.framework.interface import (
     PreScorePlugin,
     ScorePlugin,
 )
+from scheduler.framework.resultcache.footprint import Vector, vectors_in
 from scheduler.framework.status import SKIP, PluginError, Status, error, unresolvable, unschedulable
 from scheduler.plugins.podtopologyspread import hints, scoring
 from scheduler.plugins.podtopologyspread.constraints import (
@@ -34,7 +35,7 @@ from scheduler.plugins.podtopologyspread.default_selector import ServiceIndex, d
 from scheduler.plugins.podtopologyspread.filtering import MISSING_LABEL, TOO_SKEWED, spread_codes
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Hashable, Sequence
+    from collections.abc import Callable, Hashable, Iterator, Sequence
 
     from scheduler.cache.nodes import NodeView
     from scheduler.cache.shapes import PodShape
@@ -55,6 +56,10 @@ class _Compiled(msgspec.Struct, frozen=True):
 
     version: Hashable
     counts: SpreadCounts | None
+
+    def vectors(self) -> Iterator[Vector]:
+        """Yield the vectors, for `Footprint`."""
+        return vectors_in((self.counts,))
 
 
 class PodTopologySpread(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugin, EnqueueExtensions):
@@ -90,8 +95,8 @@ class PodTopologySpread(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlug
         return None
 
     def pre_filter_is_constant(self, cycle: Cycle) -> bool:
-        """Return True unless default constraints may apply, since those depend on Services and controllers."""
-        return self._are_constant(cycle.shape, DO_NOT_SCHEDULE)
+        """Return True if the pod has no DoNotSchedule constraints and no default ones can apply later."""
+        return self._always_skips(cycle, DO_NOT_SCHEDULE)
 
     def filter(self, cycle: Cycle, nodes: NodeView) -> Codes:
         """Return the code of the first constraint that each node violates."""
@@ -125,7 +130,7 @@ class PodTopologySpread(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlug
 
     def pre_score_is_constant(self, cycle: Cycle) -> bool:
         """Return True if the pod has no ScheduleAnyway constraints and no default ones can apply later."""
-        return self._are_constant(cycle.shape, SCHEDULE_ANYWAY) and self._memo[SCHEDULE_ANYWAY] not in cycle.data
+        return self._always_skips(cycle, SCHEDULE_ANYWAY)
 
     def score(self, cycle: Cycle, nodes: NodeView) -> Scores:
         """Score nodes by weighted counts of matching pods."""
@@ -166,9 +171,14 @@ class PodTopologySpread(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlug
         selector = default_selector(shape, self._state.objects, self._services)
         return () if selector.empty else tuple(constraint.selecting(selector) for constraint in defaults)
 
-    def _are_constant(self, shape: PodShape, action: str) -> bool:
-        """Return whether the constraints for `action` are constant for the shape."""
-        if shape.pod.spec.topology_spread_constraints:
+    def _always_skips(self, cycle: Cycle, action: str) -> bool:
+        """Return whether no pod of this body has constraints for `action`.
+
+        Counts are never constant: they depend on the pod's labels, and shapes that differ in labels share results.
+        """
+        if self._memo[action] in cycle.data:
+            return False
+        if cycle.shape.pod.spec.topology_spread_constraints:
             return True
         return all(constraint.when_unsatisfiable != action for constraint in self._defaults)
 

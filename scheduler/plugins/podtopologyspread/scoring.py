@@ -42,6 +42,10 @@ class _Prepared(NamedTuple):
     weights: list[float]
     ignored: Mask | None
 
+    def vectors(self) -> list[npt.NDArray[Any]]:
+        """Return the vectors, for `Footprint`."""
+        return [part for part in (self.rows, self.ignored) if isinstance(part, np.ndarray)]
+
 
 def prepare(counts: SpreadCounts, feasible: NodeView) -> SpreadScoring:
     """Find the nodes to ignore and the weights, from the feasible nodes (initPreScoreState)."""

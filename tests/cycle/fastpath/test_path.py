@@ -69,13 +69,23 @@ def test_a_plan_that_no_longer_applies_restarts_on_the_full_path(kind, change, r
     assert [point for point, _, _ in decision.timings] == ["PreFilter", "Filter", "PreScore", "Score"]
 
 
-def test_a_nomination_disables_the_fast_path():
+def test_only_the_nominated_pod_itself_leaves_the_fast_path():
     bench = Bench()
     bench.warm()
     reasons = record_fallbacks(bench)
     bench.cluster.nominations.add(info(pod("other"), bench.cluster), "a")
     bench.decide()
+    assert reasons == []
+    bench.decide(wanted=pod("other").nominated("a"))
     assert reasons == ["nominated_pods"]
+
+
+def test_a_pinned_pod_falls_back_only_for_a_nomination_on_its_node():
+    world = warm(World())
+    reasons = record_fallbacks(world)
+    world.cluster.nominations.add(info(pod("rival").cpu("4"), world.cluster), "n2")
+    assert (world.place("n3"), reasons) == (["n3"], [])
+    assert (world.place("n2"), reasons) == ([], ["nominated_pods"])
 
 
 def test_a_pinned_pod_falls_back_if_its_node_is_full_or_missing():

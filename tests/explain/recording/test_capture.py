@@ -64,6 +64,13 @@ async def test_pods_of_one_template_share_the_plan_of_their_scores() -> None:
     assert all(one.plan is keeper.kept[0].plan for one in keeper.kept)
 
 
+async def test_a_record_does_not_keep_the_row_caches_alive() -> None:
+    (record,) = (await kept(*copies(pod("").cpu("1"), 1))).kept
+    assert record.plan is not None
+    assert record.versions
+    assert not record.plan.rows
+
+
 async def test_another_template_has_a_plan_of_its_own() -> None:
     keeper = await kept(pod("a").cpu("1"), pod("b").cpu("2"))
     assert keeper.kept[0].plan is not keeper.kept[1].plan
