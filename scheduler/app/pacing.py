@@ -28,8 +28,9 @@ class Pacer:
     A round lasts as long as 32 pods take to arrive, and at most `interval` seconds; 0 disables rounds. Without rounds
     the loop wakes several times per pod, with cold CPU caches. Batching saves a quarter to a half of the CPU per pod.
 
-    `began` and `ended` are called when a burst of pods begins and ends. Rounds continue until its events are written
-    (`sent`). Pods and events are counted separately, because 100 pods a second with one event each are not a burst.
+    `began` and `ended` are called when a burst of pods begins and ends, even without rounds. Rounds continue until its
+    events are written (`sent`). Pods and events are counted separately, because 100 pods a second with one event each
+    are not a burst.
 
     Between rounds, reading from `transports` is paused. The loop keeps running, so lease renewals and probes are not
     delayed. There is no pause if a round takes the whole interval. `sleep` replaces the pause, for a simulated `clock`.
@@ -63,7 +64,7 @@ class Pacer:
     @property
     def bursting(self) -> bool:
         """Whether the event loop works in rounds now."""
-        return self._bursting
+        return self._bursting and self._interval > 0
 
     def tried(self, pods: int) -> None:
         """Count scheduling attempts. Must be called on the event loop."""
@@ -74,8 +75,6 @@ class Pacer:
         self._count(0, 1)
 
     def _count(self, pods: int, others: int) -> None:
-        if not self._interval:
-            return
         if not self._bursting and self._clock() - self._began > _SPAN:
             self._reset_counts()
         self._tried += pods
@@ -116,7 +115,9 @@ class Pacer:
             self._length = min(self._interval, passed * ROUND / max(self._tried, 1))
             self._reset_counts()
         left = self._round + self._length - now
-        if left <= 0:
+        if not self._interval:
+            asyncio.get_running_loop().call_later(_SPAN, self._end_pause, ())  # only to notice the end of the burst
+        elif left <= 0:
             self._begin_round(now)
         elif self._sleep is None:
             asyncio.get_running_loop().call_later(left, self._end_pause, pause_reads(self._transports()))

@@ -134,9 +134,9 @@ def add_parser(subparsers: SubParsers) -> None:
         type=_interval,
         default=INTERVAL,
         metavar="VALUE",
-        help=f"above {BUSY} attempts a second, process updates in batches at this interval, which saves up to half "
-        f"the CPU; a batch starts sooner once {ROUND} pods arrive; at most {_milliseconds(LONGEST)}, "
-        f"0 disables batching (default {_milliseconds(INTERVAL)})",
+        help=f"above {BUSY} attempts a second, process updates in batches at this interval, which saves CPU "
+        f"and adds latency; a batch starts sooner once {ROUND} pods arrive; at most {_milliseconds(LONGEST)}, "
+        "0, the default, disables batching",
     )
     own.add_argument(
         "--burst-event-delay",

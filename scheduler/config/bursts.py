@@ -8,8 +8,8 @@ BUSY: Final = 160
 """The attempts per second that count as a burst. With fewer than two pods per batch, waiting gains nothing."""
 ROUND: Final = 32
 """The target batch size. Larger batches add latency and save almost no more CPU."""
-INTERVAL: Final = 0.07
-"""The default maximum interval between batches, in seconds."""
+INTERVAL: Final = 0.0
+"""The default maximum interval between batches, in seconds. Batches save CPU but add latency, so they are off."""
 LONGEST: Final = 0.1
 """The longest allowed interval, in seconds. Watches are not read between batches."""
 EVENT_DELAY: Final = 5.0

@@ -193,6 +193,25 @@ async def test_an_interval_of_nothing_never_waits(thread):
     assert thread.slept == []
 
 
+@pytest.mark.looptime
+async def test_without_rounds_a_burst_is_still_reported_and_reads_never_pause():
+    transport, heard = Mock(asyncio.Transport, **{"is_closing.return_value": False}), []
+    pacer = Pacer(
+        0.0,
+        began=lambda: heard.append("began"),
+        ended=lambda: heard.append("ended"),
+        clock=asyncio.get_running_loop().time,
+        transports=lambda: [transport],
+    )
+    for _ in range(20):
+        pacer.tried(20)
+        await asyncio.sleep(0.05)
+    assert heard == ["began"]
+    await asyncio.sleep(0.5)
+    assert heard == ["began", "ended"]
+    assert not transport.pause_reading.called
+
+
 async def test_timers_are_seen_to_between_rounds():
     pacer = Pacer(0.02)
     loop = asyncio.get_running_loop()

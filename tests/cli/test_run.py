@@ -66,8 +66,8 @@ def test_flags_override_the_configuration_where_kube_schedulers_do(run, file):
     assert settings.random_seed == 3
 
 
-def test_a_burst_is_dealt_with_at_intervals(run):
-    assert run()[1].burst_interval == 0.07
+def test_a_burst_is_batched_only_on_request(run):
+    assert run()[1].burst_interval == 0.0
     assert run("--burst-interval=25ms")[1].burst_interval == 0.025
     assert run("--burst-interval=0")[1].burst_interval == 0.0
 
