@@ -13,6 +13,7 @@ runs. The exit code is 1 if a run was incomplete or a placement wrong.
 from __future__ import annotations
 
 import argparse
+import compileall
 import json
 import shlex
 import shutil
@@ -45,6 +46,7 @@ FIGURES = (
     ("latency p50 ms", ("latency_ms", "P50"), 0),
     ("latency p99 ms", ("latency_ms", "P99"), 0),
     ("peak RSS MiB", ("scheduler_peak_rss_mib",), 0),
+    ("start CPU s", ("scheduler_cpu_startup_s",), 1),
     ("ready s", ("ready_s",), 1),
     ("bound", ("bound",), 0),
     ("violations", ("n_violations",), 0),
@@ -103,6 +105,7 @@ def _ratios(others: list[float], berth: list[float]) -> str:
 def run(options: argparse.Namespace, further: list[str]) -> int:
     """Run ``bench pair`` and print the table of its results; returns its exit code."""
     programs = tools.ensure(["bench", "etcd", "kube-apiserver", "kube-scheduler"])
+    compileall.compile_dir(REPOSITORY / "scheduler", quiet=1)  # as in the image, so that starts do not compile
     with tempfile.TemporaryDirectory(prefix="berth-bench-") as folder:
         directory = Path(folder)
         for name, path in programs.items():

@@ -73,6 +73,13 @@ class Bench:
         for index in range(nodes):
             self.state.set_node(decode_as(Node, node(index)))
 
+    def nominate(self, count: int) -> None:
+        """Nominate a pod that requests a whole node to each of the first `count` nodes."""
+        for row in range(count):
+            body = pod(f"nominated-{row}", "nominated")
+            body["spec"]["containers"][0]["resources"]["requests"]["cpu"] = "4"
+            self.state.nominations.add(self.state.info(decode_as(Pod, body)), self.state.nodes.name(row))
+
     def attempt(self, info: PodInfo, *, sampled: bool = False) -> str:
         """Schedule a pod: the node that it is counted on now; "" if it fits nowhere, with the message worded."""
         trace = Trace() if self.store is not None else None
@@ -91,6 +98,7 @@ class Bench:
             self.state.assume(info, name)
         if self.store is not None:
             self._record(cycle, begun[0], failure, name)
+        cycle.rejections = None  # as the scheduler does, to break a reference cycle
         return name
 
     def _record(self, cycle: Cycle, decision: Decision, failure: Failure | None, node: str) -> None:
@@ -114,6 +122,8 @@ class Workload:
     change: Callable[[dict[str, Any], str], None]
     shapes: int | None = 1
     fits: bool = True
+    nominated: int = 0
+    """The number of nodes that are filled by a nominated pod."""
 
 
 def cpu_microseconds() -> float:
@@ -129,6 +139,7 @@ def time_cycles(
     stream = [bench.state.info(decode_as(Pod, workload_pod(workload, index))) for index in range(warm_up + pods)]
     others = [bench.state.info(decode_as(Pod, pod(f"other-{index}", "other"))) for index in range(warm_up + pods)]
     times = []
+    bench.nominate(workload.nominated)
     with frozen_heap():
         for index, info in enumerate(stream):
             start = clock()
@@ -183,6 +194,8 @@ def time_records(
         [bench.state.info(decode_as(Pod, pod(f"other-{index}", "other"))) for index in range(warm_up + pods)]
         for bench in benches
     ]
+    for bench in benches:
+        bench.nominate(workload.nominated)
     with frozen_heap():
         for index in range(warm_up + pods):
             for which in (0, 1) if index % 2 else (1, 0):
@@ -315,6 +328,8 @@ WORKLOADS: dict[str, Workload] = {
     "mixed": Workload(
         doc="plain, spread, anti-affinity, affinity, selector, tolerations; 12 templates", change=_mixed, shapes=12
     ),
+    "nominated": Workload(doc="basic, while another pod is nominated to a node", change=_nothing, nominated=1),
+    "nominated-spread": Workload(doc="spread, while another pod is nominated to a node", change=_spread, nominated=1),
     "daemonset": Workload(doc="each pod names its node, as those of a DaemonSet do", change=_on_one_node, shapes=None),
     "unschedulable": Workload(doc="requests more than any node has; other pods come between", change=_huge, fits=False),
 }

@@ -105,6 +105,14 @@ func (m *measurement) rest(ctx context.Context) snap {
 	return now
 }
 
+// send creates the measured pods, or sends the workload's updates.
+func (m *measurement) send(ctx context.Context) error {
+	if m.w.Update == nil {
+		return m.e.createMeasured(ctx, m.bodies, m.o.Rate)
+	}
+	return m.e.paced(ctx, m.o.P.Pods, m.o.Rate, func(i int) error { return m.w.Update(ctx, m.e, i) })
+}
+
 // measure is the measured phase, from the first creation to the last binding.
 func (m *measurement) measure(ctx context.Context) error {
 	o, e, r, sched := m.o, m.e, m.r, m.sched
@@ -132,12 +140,20 @@ func (m *measurement) measure(ctx context.Context) error {
 		m.begin = takeSnap(e.tr, sched, e.C)
 		phase = time.Now()
 		go func() {
-			err := e.createMeasured(bctx, m.bodies, o.Rate)
+			err := m.send(bctx)
 			r.CreateS = time.Since(phase).Seconds()
 			created <- err
 		}()
 	}
-	r.Complete = e.await(bctx, sched, phase, o.Timeout, o.Stall, o.logf)
+	if m.w.Update == nil {
+		r.Complete = e.await(bctx, sched, phase, o.Timeout, o.Stall, o.logf)
+	} else {
+		err := <-created
+		created <- err
+		if r.Complete = err == nil && !sched.Exited(); r.Complete {
+			r.Updates = o.P.Pods
+		}
+	}
 	end := takeSnap(e.tr, sched, e.C)
 	createErr := <-created
 	cancel()

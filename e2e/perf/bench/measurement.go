@@ -58,8 +58,11 @@ func newMeasurement(o RunOpts) (*measurement, error) {
 	if o.Scheduler == "" {
 		return nil, errors.New("--scheduler is missing")
 	}
-	if o.P.Nodes < 1 || o.P.Zones < 1 || o.P.Templates < 1 || o.P.GroupSize < 1 {
-		return nil, errors.New("--nodes, --zones, --templates and --group-size must be positive")
+	if o.P.Nodes < 1 || o.P.Zones < 1 || o.P.Templates < 1 || o.P.Apps < 1 || o.P.GroupSize < 1 {
+		return nil, errors.New("--nodes, --zones, --templates, --apps and --group-size must be positive")
+	}
+	if o.Backlog && m.w.Update != nil {
+		return nil, fmt.Errorf("--backlog needs pods to schedule, and %s has none", m.w.Name)
 	}
 	if err := m.w.Fit(&o.P); err != nil {
 		return nil, err

@@ -11,11 +11,18 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// createMeasured sends the encoded pods, at a rate or as fast as possible.
+// createMeasured sends the encoded pods.
 func (e *Env) createMeasured(ctx context.Context, bodies [][]byte, rate float64) error {
+	return e.paced(ctx, len(bodies), rate, func(i int) error {
+		atomic.StoreInt64(&e.tr.pods[i].sent, max(e.tr.now(), 1))
+		return e.post(ctx, nsMeasure, "pods", bodies[i])
+	})
+}
+
+// paced calls send n times, at a rate a second or, if that is 0, as fast as possible.
+func (e *Env) paced(ctx context.Context, n int, rate float64, send func(i int) error) error {
 	start := time.Now()
-	var sent atomic.Int64
-	return e.parallel(ctx, len(bodies), func(i int) error {
+	return e.parallel(ctx, n, func(i int) error {
 		if rate > 0 {
 			if d := time.Until(start.Add(time.Duration(float64(i) / rate * float64(time.Second)))); d > 0 {
 				select {
@@ -25,9 +32,7 @@ func (e *Env) createMeasured(ctx context.Context, bodies [][]byte, rate float64)
 				}
 			}
 		}
-		atomic.StoreInt64(&e.tr.pods[i].sent, max(e.tr.now(), 1))
-		sent.Add(1)
-		return e.post(ctx, nsMeasure, "pods", bodies[i])
+		return send(i)
 	})
 }
 

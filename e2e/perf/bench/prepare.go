@@ -83,6 +83,9 @@ func (m *measurement) furnish(ctx context.Context) error {
 
 // encode makes the measured pods.
 func (m *measurement) encode(context.Context) (err error) {
+	if m.w.Update != nil {
+		return nil
+	}
 	p := &m.o.P
 	m.bodies = make([][]byte, p.Pods)
 	for i := range m.bodies {

@@ -22,6 +22,7 @@ type Result struct {
 	Complete  bool    `json:"complete"`
 	Bound     int     `json:"bound"`
 	Expected  int     `json:"expected"`
+	Updates   int     `json:"updates,omitempty"` // status updates sent; the CPU figures are then per update
 	SetupS    float64 `json:"setup_s"`
 	ReadyS    float64 `json:"ready_s"` // scheduler start to first canary bound
 	CreateS   float64 `json:"create_s"`
@@ -151,9 +152,9 @@ func (r *Result) fill(t *tracker, o RunOpts, begin, end, after snap) {
 	r.ForeignCores = r.ForeignCPU / wall
 	r.StealCPU = end.stea - begin.stea
 	r.Busy = busy / wall / float64(runtime.NumCPU())
-	if r.Bound > 0 {
-		r.SchedMsPod = 1000 * r.Sched.Total / float64(r.Bound)
-		r.SettledMs = 1000 * (after.su + after.ss - begin.su - begin.ss) / float64(r.Bound)
+	if count := float64(r.Bound + r.Updates); count > 0 {
+		r.SchedMsPod = 1000 * r.Sched.Total / count
+		r.SettledMs = 1000 * (after.su + after.ss - begin.su - begin.ss) / count
 	}
 	type pc struct {
 		n string

@@ -17,6 +17,7 @@ type Params struct {
 	Pending   int    `json:"pending"` // pods that are expected to stay pending
 	Zones     int    `json:"zones"`
 	Templates int    `json:"templates"` // many-deployments
+	Apps      int    `json:"apps"`      // production
 	GroupSize int    `json:"groupSize"` // gang
 	Scheduler string `json:"schedulerName"`
 }
@@ -42,7 +43,7 @@ const (
 	prioLow  = "bench-low"
 )
 
-// Workload is one scenario. Only Measure is required; the rest has defaults.
+// Workload is one scenario. Only Measure or Update is required; the rest has defaults.
 type Workload struct {
 	Name, Doc string
 	// Fit fills the params that were left at -1 and rejects impossible sizes.
@@ -61,6 +62,8 @@ type Workload struct {
 	// AwaitAttempt: measure only when each pending pod has been tried (PodScheduled=False).
 	AwaitAttempt bool
 	Measure      func(p *Params, i int) *v1.Pod
+	// Update replaces Measure: the measured phase sends Params.Pods updates, and CPU is reported per update.
+	Update func(ctx context.Context, e *Env, i int) error
 	// Background runs during the measured phase (churn, fake controllers).
 	Background func(ctx context.Context, e *Env)
 	// Expect is the number of measured pods that must be bound (default: all).
