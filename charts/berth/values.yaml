@@ -165,7 +165,7 @@ priorityClassName: system-cluster-critical
 resources:
   requests:
     cpu: 100m
-    memory: 256Mi
+    memory: 384Mi
 
 # -- Empty: RollingUpdate, or Recreate without leader election, so that never two schedulers are active.
 strategy: {}
