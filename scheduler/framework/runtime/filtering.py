@@ -209,23 +209,30 @@ def _consider_nominations(cycle: Cycle, filters: list[FilterPlugin], rejections:
         with state.what_if() as trial:
             for other in others:
                 trial.add(other, name)
-            status = try_row(cycle, trial, [], row, partial(filter_row, cycle, filters, row))
+            status = _in_trial(cycle, trial, partial(filter_row, cycle, filters, row))
         if status is not None:
             rejections.overrides[row] = status
+
+
+def _in_trial(cycle: Cycle, trial: WhatIf, verdict: Callable[[], Status | None]) -> Status | None:
+    """Evaluate a node while `trial` is the cycle's current trial."""
+    outer, cycle.trial = cycle.trial, trial
+    try:
+        return verdict()
+    finally:
+        cycle.trial = outer
 
 
 def _with_nominated(
     cycle: Cycle, trial: WhatIf, nominated: list[PodInfo], node_name: str, verdict: Callable[[], Status | None]
 ) -> Status | None:
     """Evaluate a node with its nominated pods added, then remove them from the trial."""
-    outer, cycle.trial = cycle.trial, trial
     placed = [trial.add(pod, node_name) for pod in nominated]
     try:
-        return verdict()
+        return _in_trial(cycle, trial, verdict)
     finally:
         for pod in placed:
             trial.remove(pod)
-        cycle.trial = outer
 
 
 def try_row(
@@ -236,11 +243,7 @@ def try_row(
         status = _with_nominated(cycle, trial, rivals, cycle.state.nodes.name(row), verdict)
         if status is not None:
             return status
-    outer, cycle.trial = cycle.trial, trial
-    try:
-        return verdict()
-    finally:
-        cycle.trial = outer
+    return _in_trial(cycle, trial, verdict)
 
 
 def competing_nominations(cycle: Cycle, node_name: str) -> list[PodInfo]:
