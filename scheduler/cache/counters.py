@@ -80,7 +80,6 @@ class Counters:
         self._terms: dict[str, SelectorIndex[HeldTerm, LabelClass]] = {
             kind: SelectorIndex(self._concerns, _label_of_term) for kind in self.held
         }
-        self._tallies: weakref.WeakValueDictionary[tuple[PodCounter, str], DomainTally] = weakref.WeakValueDictionary()
         self._prune_at = _FEW
         self.namespace_labels: Mapping[str, Mapping[str, str]] = {}
         self.namespaces_version = 0
@@ -116,9 +115,9 @@ class Counters:
 
     def tally(self, counter: PodCounter, topology_key: str) -> DomainTally:
         """Return the shared, unmasked tally of a counter for a topology key. It lives while referenced."""
-        tally = self._tallies.get((counter, topology_key))
+        tally = counter.tallies.get(topology_key)
         if tally is None:
-            tally = self._tallies[counter, topology_key] = DomainTally(counter, self._table.labels(topology_key))
+            tally = counter.tallies[topology_key] = DomainTally(counter, self._table.labels(topology_key))
         return tally
 
     def tally_of(self, held: HeldTerm) -> DomainTally:

@@ -7,6 +7,7 @@ built on request. It is kept and updated only if enough of it is in use.
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
+from weakref import WeakValueDictionary
 
 import numpy as np
 import numpy.typing as npt
@@ -29,13 +30,21 @@ _LOG_LENGTH: Final = 32
 class PodCounter:
     """The number of pods of one kind: `by_row` for the rows that have any, and their `total`."""
 
-    __slots__ = ("__weakref__", "_vector", "by_row", "log", "total")
+    __slots__ = ("__weakref__", "_tallies", "_vector", "by_row", "log", "total")
 
     def __init__(self) -> None:
         self.by_row: dict[int, int] = {}
         self._vector: Int64s | None = None
         self.log = ChangeLog(_LOG_LENGTH)
         self.total = 0
+        self._tallies: WeakValueDictionary[str, DomainTally] | None = None
+
+    @property
+    def tallies(self) -> WeakValueDictionary[str, DomainTally]:
+        """The shared tallies by topology key, held weakly because each refers back to this counter."""
+        if self._tallies is None:
+            self._tallies = WeakValueDictionary()
+        return self._tallies
 
     def add(self, row: int, difference: int) -> None:
         """Adjust the count of a row."""
@@ -105,7 +114,7 @@ class DomainTally:
         counter, column, sums = self.counter, self.column, self._sums
         domains = len(column.values)
         current = self._column_version == column.version and self._mask_version == mask_version
-        entries = counter.log.entries(self._position) if current else None
+        entries = counter.log.entries(self._position) if current and sums is not None else None
         if sums is None or entries is None or len(sums) != domains:
             sums = self._summed(size, mask)
             self._column_version, self._mask_version = column.version, mask_version

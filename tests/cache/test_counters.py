@@ -149,6 +149,7 @@ class TestTallies:
         cluster = state(NODES)
         counter = cluster.counters.match("web", is_web, terminating=False)
         assert cluster.counters.tally(counter, ZONE) is cluster.counters.tally(counter, ZONE)
+        assert cluster.counters.tally(counter, ZONE) is counter.tallies[ZONE]
 
     def test_counts_only_what_the_mask_lets_in(self):
         cluster = state(NODES, [web("p", "a"), web("q", "b")])
