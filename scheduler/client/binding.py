@@ -6,6 +6,7 @@ import asyncio
 import itertools
 import logging
 from dataclasses import dataclass
+from functools import partial
 from typing import TYPE_CHECKING
 
 import msgspec
@@ -13,6 +14,7 @@ import msgspec
 from scheduler.client.backoff import Backoff
 from scheduler.client.errors import (
     ApiError,
+    BindAbortedError,
     BindConflictError,
     BindTimeoutError,
     ConnectError,
@@ -38,6 +40,8 @@ _REDIRECT = 300
 _CLIENT_ERROR = 400
 _SERVER_ERROR = 500
 
+_Failure = ApiError | TransportError | BindAbortedError
+
 
 @dataclass(frozen=True, slots=True)
 class BindSettings:
@@ -61,11 +65,21 @@ def binding_body(namespace: str, name: str, uid: str, node: str) -> bytes:
 
 
 class Binder:
-    """Sends bind requests and determines their outcome. Holds no state between binds."""
+    """Sends bind requests and determines their outcome. Holds no state between binds.
+
+    ``obstacle`` maps a pod's UID to the reason why its bind must not be sent now, or to "". It is called right before
+    each request is written.
+    """
 
     def __init__(
-        self, session: Session, settings: BindSettings | None = None, *, rng: random.Random | None = None
+        self,
+        session: Session,
+        settings: BindSettings | None = None,
+        *,
+        rng: random.Random | None = None,
+        obstacle: Callable[[str], str] = lambda _uid: "",
     ) -> None:
+        self._obstacle = obstacle
         self._session = session
         self._settings = settings or BindSettings()
         self._rng = rng
@@ -73,19 +87,28 @@ class Binder:
     def begin(self, namespace: str, name: str, uid: str, node: str, told: Callable[[bool | None], None]) -> bool:
         """Send one bind request without waiting. Return False if it cannot be sent immediately.
 
-        ``told`` is called with True on success, False on rejection and None if the outcome is unknown. Call ``bind`` to
-        continue in the last two cases.
+        ``told`` is called with True on success, False after a rejection or an obstacle, and None if the outcome is
+        unknown. Call ``bind`` to continue in the last two cases.
         """
+        reason = ""
+
+        def obstacle() -> str:
+            nonlocal reason
+            reason = self._find_obstacle(uid)
+            return reason
 
         def on_response(response: HttpResponse | None) -> None:
             if response is not None and response.status < _REDIRECT and _is_object(response.body):
                 told(True)
+            elif reason:
+                told(False)
             else:
                 told(False if response is not None and _CLIENT_ERROR <= response.status < _SERVER_ERROR else None)
 
         path = PODS.path(namespace, name, "binding")
         body = binding_body(namespace, name, uid, node)
-        return self._session.begin("POST", path, body=body, heard=on_response, within=self._settings.request_timeout)
+        within = self._settings.request_timeout
+        return self._session.begin("POST", path, body=body, heard=on_response, within=within, obstacle=obstacle)
 
     async def bind(self, namespace: str, name: str, uid: str, node: str, *, lost: bool = False) -> None:
         """Return once the pod is bound to ``node``; see ``interface.Writer.bind`` for the errors.
@@ -101,13 +124,13 @@ class Binder:
         body = binding_body(namespace, name, uid, node)
         may_land_until = clock() + settings.request_timeout if lost else float("-inf")
         for attempt in itertools.count(1):
-            error = await self._send(namespace, name, body)
+            error = await self._send(namespace, name, uid, body)
             if error is None:
                 return
             log.info("bind of %s/%s to %s, attempt %d: %s", namespace, name, node, attempt, error)
             if _may_be_running(error):
                 lost, may_land_until = True, clock() + settings.request_timeout
-            rejected = False
+            rejected = isinstance(error, BindAbortedError)
             if isinstance(error, ApiError):
                 lost = lost or error.outcome_unknown
                 rejected = not (error.outcome_unknown or (lost and error.is_conflict))
@@ -118,18 +141,27 @@ class Binder:
             await asyncio.sleep(backoff.next())
         if lost and await self._lands_by(may_land_until, namespace, name, uid, node, backoff):
             return
-        if isinstance(error, ApiError):
+        if isinstance(error, ApiError | BindAbortedError):
             raise _bind_error(error)
         raise BindTimeoutError(f"pod {namespace}/{name} is not bound after {attempt} attempts: {error}")
 
-    async def _send(self, namespace: str, name: str, body: bytes) -> ApiError | TransportError | None:
+    def _find_obstacle(self, uid: str) -> str:
+        """Return the pod's obstacle. An exception counts as one, because it must not reach the shared connection."""
+        try:
+            return self._obstacle(uid)
+        except Exception as exc:
+            log.exception("the check before the bind of pod %s failed", uid)
+            return f"the check before the bind failed: {type(exc).__name__}: {exc}"
+
+    async def _send(self, namespace: str, name: str, uid: str, body: bytes) -> _Failure | None:
         """Send the bind once. Return its error, or None if the pod is bound. Raises NotLeadingError."""
         path = PODS.path(namespace, name, "binding")
+        within, obstacle = self._settings.request_timeout, partial(self._find_obstacle, uid)
         try:
-            response = await self._session.request("POST", path, body=body, within=self._settings.request_timeout)
+            response = await self._session.request("POST", path, body=body, within=within, obstacle=obstacle)
         except NotLeadingError:
             raise
-        except (ApiError, TransportError) as exc:
+        except (ApiError, TransportError, BindAbortedError) as exc:
             return exc
         return None if _is_object(response) else TransportError("the response is not from an API server")
 
@@ -174,13 +206,17 @@ def _is_object(body: bytes) -> bool:
     return body.lstrip().startswith(b"{")
 
 
-def _may_be_running(error: ApiError | TransportError) -> bool:
+def _may_be_running(error: _Failure) -> bool:
     """Return whether the server may still be working on a failed request. After a 500 its handler has returned."""
-    return error.status > _SERVER_ERROR if isinstance(error, ApiError) else not isinstance(error, ConnectError)
+    if isinstance(error, ApiError):
+        return error.status > _SERVER_ERROR
+    return not isinstance(error, ConnectError | BindAbortedError)
 
 
-def _bind_error(error: ApiError) -> Exception:
+def _bind_error(error: ApiError | BindAbortedError) -> Exception:
     """Convert the API server's rejection of a bind to the matching BindError, if there is one."""
+    if isinstance(error, BindAbortedError):
+        return error
     if error.is_not_found or error.is_replaced:
         return PodGoneError(str(error))
     return BindConflictError(str(error)) if error.is_conflict else error

@@ -74,7 +74,13 @@ class Dispatcher(Writer):
         self._settings = settings or WriteSettings()
         self._rng = rng or random.Random()
         self._slots = Slots(self._settings.concurrency, reserved=self._settings.reserved_for_binds)
-        self._binder = Binder(session, self._settings.bind, rng=self._rng)
+        self.bind_obstacle: Callable[[str], str] = lambda _uid: ""
+        """Maps a pod's UID to the reason why its bind must not be sent now, or to "".
+
+        It is called right before each bind request is written, so it must be fast. `bind` raises the reason as
+        BindAbortedError, unless an earlier attempt turns out to have bound the pod.
+        """
+        self._binder = Binder(session, self._settings.bind, rng=self._rng, obstacle=lambda uid: self.bind_obstacle(uid))
         self._volumes = VolumeWriter(session, within=self._settings.request_timeout)
         self._annotations = AnnotationWriter(
             event_session or session, self._slots, within=self._settings.request_timeout

@@ -8,6 +8,7 @@ from scheduler.client.unstructured import generic_message
 
 __all__ = [
     "ApiError",
+    "BindAbortedError",
     "BindConflictError",
     "BindError",
     "BindTimeoutError",
@@ -106,6 +107,10 @@ class PodGoneError(BindError):
 
 class BindConflictError(BindError):
     """The pod can't be bound in its present state: it is bound elsewhere, being deleted, or gated."""
+
+
+class BindAbortedError(BindError):
+    """The bind was not sent because of an obstacle, which the message describes. The pod is unbound."""
 
 
 class BindTimeoutError(BindError):

@@ -1,7 +1,8 @@
 """The write fence: keeps a process's writes inside the term of its lease.
 
 Each attempt at a write takes a permit. The connection checks the permit right before it hands the request to the
-socket, and the request carries a server-side timeout that ends before another replica can take the lease.
+socket, and the request carries a server-side timeout that ends before another replica can take the lease. The
+permit of a bind also asks whether an obstacle has appeared since the node was chosen.
 """
 
 from __future__ import annotations
@@ -9,7 +10,7 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING, Final
 
-from scheduler.client.errors import NotLeadingError
+from scheduler.client.errors import BindAbortedError, NotLeadingError
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -20,6 +21,10 @@ _SHARE: Final = 0.85
 """The fraction of the write window used as the server-side timeout. The rest allows for connecting and transit."""
 _SERVER_ERROR: Final = 500
 _POLL: Final = 0.02
+
+
+def _no_obstacle() -> str:
+    return ""
 
 
 class PermitExpiredError(Exception):
@@ -59,10 +64,10 @@ class WriteFence:
             self._on_rejected()
             raise NotLeadingError
 
-    def permit(self, within: float) -> Permit:
+    def permit(self, within: float, obstacle: Callable[[], str] | None = None) -> Permit:
         """Return a permit for one attempt of at most `within` seconds. Its `finish` must follow."""
         self._in_flight += 1
-        return Permit(self.window, min(within, _SHARE * self.window()), self._finished)
+        return Permit(self.window, min(within, _SHARE * self.window()), self._finished, obstacle)
 
     async def wait_until_quiet(self, within: float) -> bool:
         """Wait until no write can take effect any more. Return False if one still can after `within` seconds."""
@@ -81,11 +86,21 @@ class WriteFence:
 
 
 class Permit:
-    """Permission for one attempt at a write, on which the server may spend `timeout` seconds."""
+    """Permission for one attempt at a write, on which the server may spend `timeout` seconds.
 
-    __slots__ = ("_finished", "_window", "timeout", "used")
+    `obstacle` returns the reason why the request must not be sent now, or "". It must not raise.
+    """
 
-    def __init__(self, window: Callable[[], float], timeout: float, finished: Callable[[float], None]) -> None:
+    __slots__ = ("_finished", "_window", "obstacle", "timeout", "used")
+
+    def __init__(
+        self,
+        window: Callable[[], float],
+        timeout: float,
+        finished: Callable[[float], None],
+        obstacle: Callable[[], str] | None = None,
+    ) -> None:
+        self.obstacle = obstacle or _no_obstacle
         self._window = window
         self._finished = finished
         self.timeout = timeout
@@ -96,6 +111,14 @@ class Permit:
     def expired(self) -> bool:
         """Whether the request, if sent now, could outlast the lease."""
         return not 0 < self.timeout <= self._window()
+
+    def use(self) -> None:
+        """Mark the request as written. Raises BindAbortedError or PermitExpiredError if it must not be."""
+        if reason := self.obstacle():
+            raise BindAbortedError(reason)
+        if self.expired:
+            raise PermitExpiredError
+        self.used = True
 
     def with_timeout(self, path: str) -> str:
         """Return `path` with the server-side timeout, which is never 0: that selects the server's default."""

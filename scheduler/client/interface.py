@@ -93,7 +93,8 @@ class Writer(EventSink, Protocol):
     async def bind(self, namespace: str, name: str, uid: str, node: str) -> None:
         """Bind the pod to the node, and return once the bind is confirmed.
 
-        Raises PodGoneError, BindConflictError or BindTimeoutError (all BindError), or ApiError for any other rejection.
+        Raises PodGoneError, BindConflictError, BindAbortedError or BindTimeoutError (all BindError), or ApiError for
+        any other rejection.
         """
 
     def bind_soon(self, namespace: str, name: str, uid: str, node: str, told: Callable[[bool], None]) -> bool:

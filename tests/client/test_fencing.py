@@ -14,8 +14,9 @@ import uvloop
 
 from scheduler.api.objects import ObjectMeta, ObjectReference, PersistentVolume, PersistentVolumeClaim, PodCondition
 from scheduler.client.auth import Connection
+from scheduler.client.binding import BindSettings
 from scheduler.client.dispatcher import Dispatcher, WriteSettings
-from scheduler.client.errors import ApiError, NotLeadingError, TransportError
+from scheduler.client.errors import ApiError, BindAbortedError, NotLeadingError, TransportError
 from scheduler.client.fencing import WriteFence
 from scheduler.client.interface import Event
 from scheduler.client.limiter import RateLimiter
@@ -156,6 +157,98 @@ async def test_a_write_with_an_unknown_outcome_may_still_land(server, fenced, le
     with pytest.raises((ApiError, TransportError)):
         await fenced.request("POST", POD, body=b"{}")
     assert await lease.fence.wait_until_quiet(0) is quiet
+
+
+class Room:
+    """A dispatcher, and the obstacles that the test puts in the way of its binds."""
+
+    def __init__(self, session, **settings):
+        self.obstacles = {}
+        self.writer = Dispatcher(session, settings=WriteSettings(bind=BindSettings(request_timeout=0.3), **settings))
+        self.writer.bind_obstacle = lambda uid: self.obstacles.get(uid, "")
+
+    def gone_after(self, step):
+        """Wrap a coroutine function so that pod a has an obstacle when it returns."""
+
+        async def wrapped(*args, **options):
+            result = await step(*args, **options)
+            self.obstacles["uid-a"] = "the node is full"
+            return result
+
+        return wrapped
+
+    async def bind_is_aborted(self):
+        with pytest.raises(BindAbortedError, match=r"^the node is full$"):
+            await self.writer.bind("ns", "a", "uid-a", "n")
+
+
+class TestAnObstacleStopsABind:
+    async def test_that_waited_for_a_connection(self, server, session, fenced, http2, monkeypatch):
+        for one in (session, fenced, http2[1]):
+            room = Room(one)
+            with monkeypatch.context() as patched:
+                patched.setattr(Dialer, "open", room.gone_after(Dialer.open))
+                await room.bind_is_aborted()
+        assert (server.requests, http2[0].requests) == ([], 0)
+
+    async def test_that_waited_for_the_rate_limiter(self, server):
+        async with Session(server.connection, qps=20, burst=1) as session:
+            room = Room(session)
+            server.on("GET", POD, room.gone_after(reply({})))
+            await asyncio.gather(session.request("GET", POD), room.bind_is_aborted())
+        assert server.seen("POST") == []
+
+    async def test_that_waited_for_a_slot(self, server, fenced):
+        room = Room(fenced, concurrency=1, reserved_for_binds=0)
+        server.on("POST", "/api/v1/namespaces/ns/pods/b/binding", room.gone_after(reply({})))
+        await asyncio.gather(room.writer.bind("ns", "b", "uid-b", "n"), room.bind_is_aborted())
+        assert server.seen("POST", POD) == []
+
+    @pytest.mark.parametrize(
+        "response",
+        [status(401), status(429, headers={"Retry-After": "0"}), status(500), status(504), no_answer()],
+        ids=["401", "429", "500", "504", "cut"],
+    )
+    async def test_before_a_retry(self, server, fenced, response):
+        room = Room(fenced)
+        server.on("POST", POD + "/binding", room.gone_after(response))
+        server.on("GET", POD, reply(pod("a", 1)))
+        await room.bind_is_aborted()
+        assert len(server.seen("POST")) == 1
+
+    async def test_but_an_earlier_attempt_that_lands_counts(self, server, fenced):
+        room = Room(fenced)
+        server.on("POST", POD + "/binding", room.gone_after(status(504)))
+        server.on("GET", POD, reply(pod("a", 1)), reply(pod("a", 1)), reply(pod("a", 2, node="n")))
+        await room.writer.bind("ns", "a", "uid-a", "n")
+        assert [request.method for request in server.requests] == ["POST", "GET", "GET", "GET"]
+
+    async def test_without_a_task_and_spares_the_others(self, http2, lease):
+        (server, session), told = http2, asyncio.Queue()
+        room = Room(session)
+        await session.request("GET", POD)
+        for name in "bac":
+            assert room.writer.bind_soon("ns", name, f"uid-{name}", "n", lambda ok, n=name: told.put_nowait((n, ok)))
+        room.obstacles["uid-a"] = "the node is full"
+        assert dict([await told.get() for _ in "abc"]) == {"a": False, "b": True, "c": True}
+        await room.bind_is_aborted()
+        assert (server.requests, server.connections) == (3, 1)  # the pod was not read back
+        assert await lease.fence.wait_until_quiet(0)
+
+    async def test_and_the_pod_takes_patches_again(self, server, fenced):
+        room = Room(fenced)
+        room.obstacles["uid-a"] = "the node is full"
+        await room.bind_is_aborted()
+        room.writer.patch_pod_status("ns", "a", "uid-a", conditions=[CONDITION])
+        assert await room.writer.drain(5.0)
+        assert [request.method for request in server.requests] == ["PATCH"]
+
+    async def test_if_the_check_fails(self, http2):
+        writer = Dispatcher(http2[1])
+        writer.bind_obstacle = {}.__getitem__
+        with pytest.raises(BindAbortedError, match="KeyError"):
+            await writer.bind("ns", "a", "uid-a", "n")
+        assert http2[0].requests == 0
 
 
 def test_uvloop_writes_at_once():

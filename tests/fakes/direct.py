@@ -3,15 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from typing import TYPE_CHECKING
 
 from scheduler.client.errors import TransportError
 from scheduler.client.transport.session import JSON, Session
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from scheduler.client.transport.http1 import HttpResponse
 
 
 class DirectSession(Session):
@@ -22,9 +16,7 @@ class DirectSession(Session):
         self.begun = 0
         self._asking = set()
 
-    def begin(
-        self, method: str, path: str, *, body: bytes, heard: Callable[[HttpResponse | None], None], within: float = 30.0
-    ) -> bool:
+    def begin(self, method, path, *, body, heard, within=30.0, obstacle=None):
         self.begun += 1
         task = asyncio.create_task(self._ask(method, path, body, heard, within))
         self._asking.add(task)

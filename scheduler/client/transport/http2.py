@@ -15,7 +15,6 @@ from scheduler.client.fencing import Permit, PermitExpiredError
 from scheduler.client.transport.framereader import FrameReader
 from scheduler.client.transport.frames import (
     ACK,
-    CANCEL,
     DATA,
     END_STREAM,
     GOAWAY,
@@ -39,10 +38,11 @@ from scheduler.client.transport.frames import (
 from scheduler.client.transport.hpack import HeaderError, read_head
 from scheduler.client.transport.http1 import HttpResponse
 from scheduler.client.transport.keepalive import KeepAlive
+from scheduler.client.transport.outbox import Outbox
 from scheduler.client.transport.streams import Listener, StaleError, Stream, UnprocessedError
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Mapping
 
 __all__ = ["Http2Connection"]
 
@@ -66,9 +66,7 @@ class Http2Connection(asyncio.BufferedProtocol):
         self._reader = FrameReader(self._on_frame)
         self._streams: dict[int, Stream] = {}
         self._next = 1
-        self._flushed = 0
-        self._out: list[bytes] = []
-        self._out_permits: list[Permit] = []
+        self._out = Outbox(self._withdraw)
         self._max_streams = _DEFAULT_MAX_STREAMS
         self._frame_size = LARGEST_FRAME
         self._window = Window()
@@ -78,7 +76,7 @@ class Http2Connection(asyncio.BufferedProtocol):
         self._timer: asyncio.TimerHandle | None = None
         self._draining = False
         self._used = False
-        self._alive = KeepAlive(ping=lambda: self._send(frame(PING, 0, 0, bytes(8))), dead=self._abort)
+        self._alive = KeepAlive(ping=lambda: self._out.add(frame(PING, 0, 0, bytes(8))), dead=self._abort)
         self.agreed = False
 
     @property
@@ -95,7 +93,7 @@ class Http2Connection(asyncio.BufferedProtocol):
     ) -> HttpResponse:
         """Send a request with the header block `before`, and return its response.
 
-        Raises PermitExpiredError, UnprocessedError, StaleError, TransportError or TimeoutError.
+        Raises PermitExpiredError, BindAbortedError, UnprocessedError, StaleError, TransportError or TimeoutError.
         """
         deadline = self._loop.time() + within
         if len(self._streams) >= self._max_streams:
@@ -111,7 +109,7 @@ class Http2Connection(asyncio.BufferedProtocol):
             return await response
         finally:
             if self._streams.pop(stream.number, None) is not None:  # the caller was cancelled
-                self._reset(stream.number)
+                self._out.reset(stream.number)
                 self._wake_waiters()
 
     def begin(
@@ -178,9 +176,9 @@ class Http2Connection(asyncio.BufferedProtocol):
         size = self._frame_size
         if body and len(block) <= size and len(body) <= min(size, self._window.left, stream.window):
             self._window.left -= len(body)
-            self._send(request_frames(number, block, body), permit)
+            self._out.add(request_frames(number, block, body), stream)
             return stream
-        self._send(header_frames(number, block, size, ends_stream=not body), permit)
+        self._out.add(header_frames(number, block, size, ends_stream=not body), stream)
         if body:
             stream.unsent = body
             self._pump(stream)
@@ -197,35 +195,20 @@ class Http2Connection(asyncio.BufferedProtocol):
             part, stream.unsent = stream.unsent[:size], stream.unsent[size:]
             self._window.left -= size
             stream.window -= size
-            self._send(frame(DATA, 0 if stream.unsent else END_STREAM, stream.number, part), stream.permit)
+            self._out.add(frame(DATA, 0 if stream.unsent else END_STREAM, stream.number, part), stream)
 
-    def _reset(self, number: int) -> None:
-        self._send(frame(RST_STREAM, 0, number, CANCEL.to_bytes(4, "big")))
-
-    def _send(self, data: bytes, permit: Permit | None = None) -> None:
-        if not self._out:
-            self._loop.call_soon(self._flush)
-        self._out.append(data)
-        if permit is not None:
-            self._out_permits.append(permit)
-
-    def _flush(self) -> None:
-        data, permits = b"".join(self._out), self._out_permits
-        self._out, self._out_permits = [], []
-        if self.transport is None or self.transport.is_closing():
-            return
-        if any(permit.expired for permit in permits):
-            self.close()  # the unsent requests fail as unprocessed, and the server cancels the others
-            return
-        self.transport.write(data)
-        self._flushed = self._next
-        for permit in permits:
-            permit.used = True
+    def _withdraw(self, errors: Mapping[int, Exception], unsent: int) -> None:
+        """Fail the requests that the outbox left out, and return their `unsent` bytes to the send window."""
+        for number, error in errors.items():
+            if (stream := self._streams.get(number)) is not None:
+                self._fail(stream, error)
+        self._on_window(0, unsent)
+        self._wake_waiters()
 
     # connection lifecycle
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        self.transport = cast("asyncio.Transport", transport)  # uvloop's transports do not subclass it
+        self.transport = self._out.transport = cast("asyncio.Transport", transport)  # uvloop's do not subclass it
         tls = transport.get_extra_info("ssl_object")
         self.agreed = tls is not None and tls.selected_alpn_protocol() == "h2"
         if self.agreed:
@@ -233,10 +216,10 @@ class Http2Connection(asyncio.BufferedProtocol):
             self._alive.start()
 
     def connection_lost(self, problem: Exception | None) -> None:
-        self.transport = None
+        self.transport = self._out.transport = None
         message = f"the connection was lost: {problem or 'the server has closed it'}"
         for stream in list(self._streams.values()):
-            if stream.number >= self._flushed:
+            if stream.number > self._out.last_written:
                 self._fail(stream, UnprocessedError(message))
             elif self._used and self._alive.received_at <= stream.began_at:
                 self._fail(stream, StaleError())
@@ -276,7 +259,7 @@ class Http2Connection(asyncio.BufferedProtocol):
         silent = any(self._alive.received_at <= stream.began_at for stream in late)
         for stream in late:
             self._fail(stream, TimeoutError())
-            self._reset(stream.number)
+            self._out.reset(stream.number)
         if silent or (late and not self._streams):
             self._abort()
         elif late:
@@ -322,7 +305,7 @@ class Http2Connection(asyncio.BufferedProtocol):
     def _on_data(self, flags: int, number: int, payload: bytes) -> None:
         self._received += len(payload)
         if self._received >= Window.CONNECTION // 2:
-            self._send(window_update(0, self._received))
+            self._out.add(window_update(0, self._received))
             self._received = 0
         stream = self._streams.get(number)
         if stream is None:
@@ -333,7 +316,7 @@ class Http2Connection(asyncio.BufferedProtocol):
         if flags & END_STREAM:
             self._finish(stream)
         elif stream.received >= Window.STREAM // 2:
-            self._send(window_update(number, stream.received))
+            self._out.add(window_update(number, stream.received))
             stream.received = 0
 
     def _finish(self, stream: Stream) -> None:
@@ -343,7 +326,7 @@ class Http2Connection(asyncio.BufferedProtocol):
         self._used = True
         if stream.unsent:  # the server responded before the whole body was sent
             stream.unsent = b""
-            self._reset(stream.number)
+            self._out.reset(stream.number)
         if not stream.answer.done():
             pieces = stream.pieces
             body = pieces[0] if len(pieces) == 1 else b"".join(pieces)
@@ -376,9 +359,9 @@ class Http2Connection(asyncio.BufferedProtocol):
     def _on_control(self, kind: int, flags: int, payload: bytes) -> None:
         if kind == SETTINGS and not flags & ACK:
             self._on_settings(settings_in(payload))
-            self._send(frame(SETTINGS, ACK, 0, b""))
+            self._out.add(frame(SETTINGS, ACK, 0, b""))
         elif kind == PING and not flags & ACK:
-            self._send(frame(PING, ACK, 0, payload))
+            self._out.add(frame(PING, ACK, 0, payload))
         elif kind == GOAWAY:
             last = int.from_bytes(payload[:4], "big") & 0x7FFFFFFF
             self._draining = True  # first, because a listener may begin another request

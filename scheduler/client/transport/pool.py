@@ -20,7 +20,6 @@ from yarl import URL
 
 from scheduler.client.auth import Connection
 from scheduler.client.errors import ConnectError, TransportError
-from scheduler.client.fencing import Permit, PermitExpiredError
 from scheduler.client.slots import acquired_by
 from scheduler.client.transport.dialer import Dialer
 from scheduler.client.transport.http1 import MalformedResponseError, ResponseReader
@@ -32,6 +31,7 @@ if TYPE_CHECKING:
     import ssl
     from collections.abc import Awaitable, Callable, Mapping
 
+    from scheduler.client.fencing import Permit
     from scheduler.client.transport.http1 import HttpResponse
 
 __all__ = ["ConnectionPool"]
@@ -77,7 +77,7 @@ class _Connection(asyncio.BufferedProtocol):
         return is_open and self._reader.reusable and not self.retired
 
     async def exchange(self, request: bytes, within: float, permit: Permit | None) -> HttpResponse:
-        """Return a request's response. Raises PermitExpiredError, _StaleError, TransportError or TimeoutError."""
+        """Return a request's response. Raises _StaleError, TransportError, TimeoutError or the permit's errors."""
         if self.transport is None:
             raise ConnectError("the connection was lost as soon as it was made")
         loop = asyncio.get_running_loop()
@@ -88,9 +88,7 @@ class _Connection(asyncio.BufferedProtocol):
             timers.append(loop.call_later(_FIRST_BYTE_TIMEOUT, self._check_silence))
         try:
             if permit is not None:
-                if permit.expired:
-                    raise PermitExpiredError
-                permit.used = True
+                permit.use()
             self.transport.write(request)
             return await self._response
         finally:
@@ -198,7 +196,7 @@ class ConnectionPool:
         """Send a request, and return an awaitable for its response, which must arrive `within` seconds.
 
         Raises ConnectError if the request was not sent, and TransportError or TimeoutError if its outcome is unknown.
-        Raises PermitExpiredError if `permit` has expired when the request is about to be written.
+        Raises PermitExpiredError or BindAbortedError if `permit` stops the request when it is about to be written.
         """
         self._retire_after_rotation()
         deadline = asyncio.get_running_loop().time() + within

@@ -94,6 +94,7 @@ class Session:
     ) -> None:
         self._connection = connection
         self._fence = fence
+        self._open_fence = WriteFence(lambda: math.inf)
         self._known_credentials = known_credentials(connection.authorize)
         self._limiter = RateLimiter.of(qps, burst)
         self._connections = connections
@@ -134,19 +135,21 @@ class Session:
         content_type: str = JSON,
         within: float = 30.0,
         accept: str = JSON,
+        obstacle: Callable[[], str] | None = None,
     ) -> bytes:
         """Send a request and return the response body. ``path`` includes the escaped query.
 
         Each attempt times out after ``within`` seconds. Raises ApiError for an error response, ConnectError if the
         request was not sent, and TransportError if its outcome is unknown. The fence raises NotLeadingError.
+        ``obstacle`` is called right before each attempt is written; a non-empty result is raised as BindAbortedError.
         """
         typed = {"Accept": accept} if body is None else {"Accept": accept, "Content-Type": content_type}
         pool = self._open_pool()
-        fence = None if method == "GET" else self._fence
+        fence = None if method == "GET" else self._fence_for(obstacle)
 
         def send(credentials: Mapping[str, str]) -> Awaitable[HttpResponse]:
             attempt = partial(pool.send, method, headers={**typed, **credentials}, body=body, within=within)
-            return attempt(path) if fence is None else _send_fenced(attempt, path, fence, within)
+            return attempt(path) if fence is None else _send_fenced(attempt, path, fence, within, obstacle)
 
         retries = 0
         while True:
@@ -164,15 +167,22 @@ class Session:
             await asyncio.sleep(self._pause(seconds))
 
     def begin(
-        self, method: str, path: str, *, body: bytes, heard: Callable[[HttpResponse | None], None], within: float = 30.0
+        self,
+        method: str,
+        path: str,
+        *,
+        body: bytes,
+        heard: Callable[[HttpResponse | None], None],
+        within: float = 30.0,
+        obstacle: Callable[[], str] | None = None,
     ) -> bool:
         """Send a JSON request without a task or retries, at half the cost of ``request``.
 
         Returns False if the fence is closed, or if the request would have to wait for the rate limit, a connection or
         credentials. Otherwise ``heard`` is called later with the response, whatever its status, or with None if the
-        outcome is unknown. It must not raise.
+        outcome is unknown or ``obstacle`` stopped the request. It must not raise.
         """
-        pool, credentials, fence = self._pool, self._known_credentials(), self._fence
+        pool, credentials, fence = self._pool, self._known_credentials(), self._fence_for(obstacle)
         if pool is None or credentials is None or (fence is not None and not fence.is_open):
             return False
         clock = asyncio.get_running_loop().time
@@ -182,7 +192,7 @@ class Session:
         observer, host = self._observer, self._host
         permit = None
         if fence is not None:
-            permit = fence.permit(within)
+            permit = fence.permit(within, obstacle)
             path = permit.with_timeout(path)
 
         def on_response(response: HttpResponse | None) -> None:
@@ -230,6 +240,10 @@ class Session:
         finally:
             pool.release(opened)
 
+    def _fence_for(self, obstacle: Callable[[], str] | None) -> WriteFence | None:
+        """Return the fence for a write. An obstacle is checked through a permit, so it always needs one."""
+        return self._fence or (None if obstacle is None else self._open_fence)
+
     async def _throttle(self, method: str) -> None:
         """Wait for the client-side rate limit."""
         if self._limiter is not None:
@@ -271,12 +285,16 @@ class Session:
 
 
 async def _send_fenced(
-    send: Callable[..., Awaitable[HttpResponse]], path: str, fence: WriteFence, within: float
+    send: Callable[..., Awaitable[HttpResponse]],
+    path: str,
+    fence: WriteFence,
+    within: float,
+    obstacle: Callable[[], str] | None,
 ) -> HttpResponse:
     """Send a write under a permit. If that expires before the write leaves, ask the fence again."""
     while True:
         fence.check()
-        permit, status = fence.permit(within), None
+        permit, status = fence.permit(within, obstacle), None
         try:
             response = await send(permit.with_timeout(path), permit=permit)
             status = response.status
