@@ -13,9 +13,9 @@ from scheduler.app.debugger import debugger_of
 from scheduler.app.explain_backend import LiveDecisions
 from scheduler.app.fence import FencedDispatcher
 from scheduler.app.leadership import Leadership
+from scheduler.app.operators import Operators
 from scheduler.app.pacing import Pacer
 from scheduler.app.periodic import freeze_heap, start_periodic_tasks
-from scheduler.app.plugin_status import PluginStatus
 from scheduler.app.pod_resources import PodResources
 from scheduler.app.recording import Recording
 from scheduler.app.serving import start_server
@@ -37,8 +37,6 @@ from scheduler.config.features import known_gates
 from scheduler.cycle.gauges import wire
 from scheduler.metrics.component import ComponentMetrics
 from scheduler.metrics.scheduler_metrics import SchedulerMetrics
-from scheduler.operator.active_config import ActiveConfiguration
-from scheduler.operator.config_reload import follow
 from scheduler.remote.leader import SERVING_CERTIFICATE
 from scheduler.server.health import Check
 from scheduler.version import KUBERNETES_VERSION, __version__
@@ -47,13 +45,12 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from scheduler.app.debugger import CacheDebugger
-    from scheduler.app.volcano import VolcanoService
     from scheduler.assembly.settings import Settings
     from scheduler.cache.pods import PodInfo
     from scheduler.client.dispatcher import Dispatcher
     from scheduler.cycle.handlers import EventHandlers
     from scheduler.cycle.scheduler import Scheduler
-    from scheduler.operator.controller import ProfileOperator
+    from scheduler.operator.active_config import ActiveConfiguration
     from scheduler.server.secure import SecureServer
 
 log = logging.getLogger(__name__)
@@ -72,8 +69,6 @@ class SchedulerService:
     def __init__(self, settings: Settings, *, on_signals_taken: Callable[[], None] = lambda: None) -> None:
         self._settings = settings
         self._on_signals_taken = on_signals_taken
-        self._operator: ProfileOperator | None = None
-        self._volcano: VolcanoService | None = None
         self._supervisor = Supervisor()
         gates = settings.options.feature_gates
         disabled = settings.options.disabled_metrics
@@ -125,15 +120,19 @@ class SchedulerService:
             resources = PodResources(scheduler)
             informers.informer(kinds.PODS).add_handler(scheduler.lock.deferring(resources.pod))
             self._debugger = lambda: debugger_of(scheduler, informers, resources)
-            running = ActiveConfiguration(scheduler, self._settings)
-            self._operator = self._profile_operator(scheduler, running, transport, leadership)
-            self._volcano = self._volcano_service(scheduler, informers, transport)
-            self._plugin_status = PluginStatus(scheduler, informers, transport, self._on_signals_taken)
+            self._operators = Operators(
+                self._settings,
+                scheduler,
+                informers,
+                transport,
+                leads=lambda: leadership is None or leadership.leads,
+                on_signals_taken=self._on_signals_taken,
+            )
             watchdog = Watchdog(scheduler.lock, self._settings.stall_timeout, lambda: self._end(ExitReason.FAILED))
             server = self._server = await self._serve(
                 stack,
                 leadership,
-                running,
+                self._operators.configuration,
                 resources,
                 scheduler,
                 recording,
@@ -146,7 +145,7 @@ class SchedulerService:
             self._supervisor.start(
                 self._work(scheduler, informers, leadership, recording), "start and leader election", may_end=True
             )
-            self._follow_file(running)
+            self._operators.follow_files(self._supervisor)
             self._supervisor.start(self._version.run(transport.objects), "cluster version")
             try:
                 ending = await self._ending
@@ -241,43 +240,6 @@ class SchedulerService:
         certificate = b"" if self._server is None else self._server.certificate
         return {SERVING_CERTIFICATE: fingerprint(certificate)} if certificate else {}
 
-    def _profile_operator(
-        self,
-        scheduler: Scheduler,
-        running: ActiveConfiguration,
-        transport: Transport,
-        leadership: Leadership | None,
-    ) -> ProfileOperator | None:
-        if not self._settings.scheduler_profiles:
-            return None
-        from scheduler.operator.controller import ProfileOperator
-
-        return ProfileOperator(
-            scheduler,
-            running,
-            transport.objects,
-            transport.connection,
-            leads=lambda: leadership is None or leadership.leads,
-            on_signals_taken=self._on_signals_taken,
-        )
-
-    def _volcano_service(self, scheduler: Scheduler, source: Informers, transport: Transport) -> VolcanoService | None:
-        if self._settings.volcano is None:
-            return None
-        from scheduler.app.volcano import VolcanoService
-
-        return VolcanoService(self._settings.volcano, scheduler, source, transport, self._on_signals_taken)
-
-    def _follow_file(self, running: ActiveConfiguration) -> None:
-        if self._volcano is not None:
-            self._volcano.follow_conf(self._supervisor, running)
-        source = self._settings.source
-        if source:
-            operator = self._operator
-            changed = operator.resources.reconcile if operator is not None else None
-            work = follow(source, running, self._settings.document, changed=changed)
-            self._supervisor.start(work, "configuration file")
-
     async def _serve(
         self,
         stack: AsyncExitStack,
@@ -364,18 +326,11 @@ class SchedulerService:
         log.info("Caches are synchronized: %d nodes, %d pods", *_sizes(informers))
 
     async def _schedule(self, scheduler: Scheduler, recording: Recording) -> None:
-        """Load the SchedulerProfiles if they can be read in time, then start the scheduling loop."""
-        operator = self._operator
-        if operator is not None:
-            await operator.load()
-            self._supervisor.start(operator.run(), "SchedulerProfiles")
-            self._supervisor.start(operator.write_statuses(), "statuses of SchedulerProfiles")
+        """Start the leader's controllers, then the scheduling loop."""
+        await self._operators.lead(self._supervisor)
         if self._handlers is not None:
             self._handlers.errors.repeat_events()  # The fence dropped them while this replica was a standby.
         recording.start(self._supervisor)
-        if self._volcano is not None:
-            self._volcano.lead(self._supervisor)
-        self._supervisor.start(self._plugin_status.run(self._supervisor), "status of the plugins' objects")
         await self._polls.ready()
         log.info("Scheduling pods of %s", ", ".join(scheduler.profiles))
         self._supervisor.start(scheduler.run(), "scheduling", may_end=True)

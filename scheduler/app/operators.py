@@ -1,0 +1,77 @@
+"""Creates and starts the controllers that run beside the scheduler: file reloads and the operators."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from scheduler.app.plugin_status import PluginStatus
+from scheduler.operator.active_config import ActiveConfiguration
+from scheduler.operator.config_reload import follow
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from scheduler.app.transport import Transport
+    from scheduler.app.volcano import VolcanoService
+    from scheduler.assembly.settings import Settings
+    from scheduler.client.informers import Informers
+    from scheduler.client.supervise import Supervisor
+    from scheduler.cycle.scheduler import Scheduler
+    from scheduler.operator.controller import ProfileOperator
+
+
+class Operators:
+    """The controllers that the settings enable; the others are not imported. Create it before the informers start.
+
+    For `leads` and `on_signals_taken`, see `ProfileOperator`.
+    """
+
+    def __init__(
+        self,
+        settings: Settings,
+        scheduler: Scheduler,
+        informers: Informers,
+        transport: Transport,
+        *,
+        leads: Callable[[], bool],
+        on_signals_taken: Callable[[], None],
+    ) -> None:
+        self._settings = settings
+        self.configuration = ActiveConfiguration(scheduler, settings)
+        self._profiles: ProfileOperator | None = None
+        self._volcano: VolcanoService | None = None
+        if settings.scheduler_profiles:
+            from scheduler.operator import controller
+
+            self._profiles = controller.ProfileOperator(
+                scheduler,
+                self.configuration,
+                transport.objects,
+                transport.connection,
+                leads=leads,
+                on_signals_taken=on_signals_taken,
+            )
+        if settings.volcano is not None:
+            from scheduler.app import volcano
+
+            self._volcano = volcano.VolcanoService(settings.volcano, scheduler, informers, transport, on_signals_taken)
+        self._plugin_status = PluginStatus(scheduler, informers, transport, on_signals_taken)
+
+    def follow_files(self, supervisor: Supervisor) -> None:
+        """Reload the configuration files whenever they change. A standby does so too."""
+        if self._volcano is not None:
+            self._volcano.follow_conf(supervisor, self.configuration)
+        if source := self._settings.source:
+            changed = self._profiles.resources.reconcile if self._profiles is not None else None
+            work = follow(source, self.configuration, self._settings.document, changed=changed)
+            supervisor.start(work, "configuration file")
+
+    async def lead(self, supervisor: Supervisor) -> None:
+        """Load the SchedulerProfiles if they can be read in time, and start the work that only the leader does."""
+        if self._profiles is not None:
+            await self._profiles.load()
+            supervisor.start(self._profiles.run(), "SchedulerProfiles")
+            supervisor.start(self._profiles.write_statuses(), "statuses of SchedulerProfiles")
+        if self._volcano is not None:
+            self._volcano.lead(supervisor)
+        supervisor.start(self._plugin_status.run(supervisor), "status of the plugins' objects")
