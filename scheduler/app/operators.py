@@ -54,8 +54,8 @@ class Operators:
         if settings.volcano is not None:
             from scheduler.app import volcano
 
-            self._volcano = volcano.VolcanoService(settings.volcano, scheduler, informers, transport, on_signals_taken)
-        self._plugin_status = PluginStatus(scheduler, informers, transport, on_signals_taken)
+            self._volcano = volcano.VolcanoService(settings.volcano, scheduler, informers, transport)
+        self._plugin_status = PluginStatus(scheduler, informers, transport)
 
     def follow_files(self, supervisor: Supervisor) -> None:
         """Reload the configuration files whenever they change. A standby does so too."""

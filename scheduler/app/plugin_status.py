@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from importlib import import_module
 from typing import TYPE_CHECKING, Final
 
 from scheduler.client.kinds import PODS
@@ -23,22 +22,25 @@ POLL: Final = 1.0
 """Seconds between checks for a changed profile."""
 _GROUPS: Final = "Coscheduling"
 _QUOTAS: Final = "CapacityScheduling"
-_MODULE: Final = "scheduler.operator.plugin_status.controller"
 
 
 class PluginStatus:
-    """Create it before the informers start. It imports the operator only once a profile needs it."""
+    """Create it before the informers start. It imports the operator only once a profile needs it.
+
+    `on_signals_taken` is accepted for compatibility, and ignored.
+    """
 
     def __init__(
-        self, scheduler: Scheduler, source: Source, transport: Transport, on_signals_taken: Callable[[], None]
+        self,
+        scheduler: Scheduler,
+        source: Source,
+        transport: Transport,
+        on_signals_taken: Callable[[], None] | None = None,  # noqa: ARG002
     ) -> None:
         self._scheduler = scheduler
         self._transport = transport
-        self._on_signals_taken = on_signals_taken
         self._operator: StatusOperator | None = None
         source.informer(PODS).add_handler(scheduler.lock.deferring(self._on_pod))
-        if self._enabled():
-            self._load()  # Importing kopf is slow, and must not delay the renewal of the lease.
 
     async def run(self, supervisor: Supervisor) -> None:
         """Follow the profiles until cancelled. Only the leader calls this."""
@@ -48,8 +50,6 @@ class PluginStatus:
             for name in tasks.keys() - enabled:
                 await stop_task(tasks.pop(name))
             for name in enabled - tasks.keys():
-                if self._operator is None:
-                    await asyncio.to_thread(import_module, _MODULE)
                 operator = self._operator or self._load()
                 work = operator.keep_groups() if name == _GROUPS else operator.keep_quotas()
                 tasks[name] = supervisor.start(work, f"operator of {name}", may_end=True)
@@ -64,11 +64,7 @@ class PluginStatus:
 
         assert self._scheduler.handle is not None
         self._operator = StatusOperator(
-            self._scheduler.handle,
-            self._transport.objects,
-            self._transport.connection,
-            between_attempts=self._scheduler.lock.deferring,
-            on_signals_taken=self._on_signals_taken,
+            self._scheduler.handle, self._transport.objects, between_attempts=self._scheduler.lock.deferring
         )
         return self._operator
 

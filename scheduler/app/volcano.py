@@ -26,7 +26,10 @@ log = logging.getLogger(__name__)
 
 
 class VolcanoService:
-    """The parts of a Volcano profile that only `berth run` has. Create it before the informers start."""
+    """The parts of a Volcano profile that only `berth run` has. Create it before the informers start.
+
+    `on_signals_taken` is accepted for compatibility, and ignored.
+    """
 
     def __init__(
         self,
@@ -34,7 +37,7 @@ class VolcanoService:
         scheduler: Scheduler,
         informers: Informers,
         transport: Transport,
-        on_signals_taken: Callable[[], None],
+        on_signals_taken: Callable[[], None] | None = None,  # noqa: ARG002
     ) -> None:
         runner, handle = runner_of(scheduler), scheduler.handle
         if runner is None or handle is None:
@@ -46,15 +49,8 @@ class VolcanoService:
         if settings.has_operator:
             from scheduler.operator.volcano.controller import VolcanoOperator
 
-            self._operator = VolcanoOperator(
-                handle,
-                settings.name,
-                informers,
-                transport.objects,
-                transport.connection,
-                detect=settings.operator == AUTO,
-                on_signals_taken=on_signals_taken,
-            )
+            detect = settings.operator == AUTO
+            self._operator = VolcanoOperator(handle, settings.name, informers, transport.objects, detect=detect)
 
     def follow_conf(self, supervisor: Supervisor, running: ActiveConfiguration) -> None:
         """Reload the conf whenever its file changes. A standby does so too."""

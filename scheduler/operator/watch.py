@@ -1,8 +1,8 @@
 """Watches custom resources with kopf, using this process's event loop and credentials.
 
-Importing kopf is slow, so this module is loaded only if an operator is enabled, and before the leader election.
-kopf's other features are off: it adds no finalizers or annotations (handlers of raw events need none), has no peers,
-posts no events, and runs API discovery once.
+Importing kopf is slow, so this module is loaded only for SchedulerProfiles, and before the leader election.
+kopf only reads: it has no peers, posts no events, and runs API discovery once. Its session is outside the write fence,
+so that session rejects every write.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ import asyncio
 import logging
 from typing import TYPE_CHECKING, Any, Final, cast
 
+import aiohttp
 import kopf
 
 from scheduler.client.transport.aiohttp_session import aiohttp_session
@@ -27,6 +28,8 @@ VERSION: Final = "v1alpha1"
 KIND: Final = "SchedulerProfile"
 PLURAL: Final = "schedulerprofiles"
 PATH: Final = f"/apis/{GROUP}/{VERSION}/{PLURAL}"
+FINALIZER: Final = f"{GROUP}/unused"
+"""The finalizer that kopf takes for its own, and so would remove. It is never added."""
 
 _IDLE: Final = 180.0
 """Seconds of silence after which a watch is held to be dead; the API server sends a bookmark about every minute."""
@@ -62,7 +65,7 @@ async def watch_resource(
 
     @kopf.on.login(registry=registry)
     async def login(**_: Any) -> kopf.AiohttpSession:
-        return kopf.AiohttpSession(server=connection.base_url, aiohttp_session=aiohttp_session(connection))
+        return kopf.AiohttpSession(server=connection.base_url, aiohttp_session=_read_only_session(connection))
 
     @kopf.on.event(*names, registry=registry)
     async def event(type: str | None, body: kopf.Body, **_: Any) -> None:  # noqa: A002 (kopf's name for it)
@@ -84,7 +87,25 @@ async def watch_resource(
     await _until_one_ends(tasks)
 
 
+def _read_only_session(connection: Connection) -> aiohttp.ClientSession:
+    async def reject_write(_session: object, _context: object, request: aiohttp.TraceRequestStartParams) -> None:
+        if request.method != "GET":
+            log.warning("kopf's %s of %s was not sent: kopf may only read", request.method, request.url.path)
+            raise PermissionError("kopf may only read")
+
+    guard = aiohttp.TraceConfig()
+    guard.on_request_start.append(reject_write)
+    guard.freeze()
+    session = aiohttp_session(connection)
+    session.trace_configs.append(guard)
+    return session
+
+
 def _settings(settings: kopf.OperatorSettings) -> kopf.OperatorSettings:
+    # Every other kopf operator may use the default names, and kopf would treat their marks as its own.
+    settings.persistence.finalizer = FINALIZER
+    settings.persistence.diffbase_storage = kopf.AnnotationsDiffBaseStorage(prefix=GROUP)
+    settings.persistence.progress_storage = kopf.AnnotationsProgressStorage(prefix=GROUP)
     settings.posting.enabled = False
     settings.scanning.disabled = True
     settings.process.ultimate_exiting_timeout = None

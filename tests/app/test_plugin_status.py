@@ -31,3 +31,9 @@ def test_the_service_imports_neither_the_operator_nor_the_plugin():
     code = "import sys, scheduler.app.service; print(*sys.modules)"
     modules = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout.split()
     assert not {"kopf", "scheduler.operator.plugin_status", "scheduler.contrib.coscheduling"}.intersection(modules)
+
+
+def test_only_scheduler_profiles_need_kopf():
+    operators = "scheduler.operator.plugin_status.controller, scheduler.operator.volcano.controller"
+    code = f"import sys, {operators}; print('kopf' in sys.modules)"
+    assert subprocess.check_output([sys.executable, "-c", code], text=True) == "False\n"

@@ -27,13 +27,13 @@ GROUP_PATH = resource_for_kind(POD_GROUPS).path("default", "g")
 BAD_ARGUMENT = "actions: allocate\ntiers: [{plugins: [{name: predicates, arguments: {volumebinding.shape: [1]}}]}]"
 
 
-def serve_gang(server):
+def serve_gang(server, queue=QUEUE):
     pods = [msgspec.to_builtins(pod(name).uid(name).cpu("1").scheduler("batch").build()) for name in "ab"]
     for member in pods:
         member["metadata"]["annotations"] = {"scheduling.k8s.io/group-name": "g"}
     serve(server, nodes=[node("n").build()], pods=pods)
     for kind in WATCHES:
-        items = {POD_GROUPS.key: [GROUP], QUEUES.key: [QUEUE]}.get(kind.key, [])
+        items = {POD_GROUPS.key: [GROUP], QUEUES.key: [queue]}.get(kind.key, [])
         events = [{"type": "ADDED", "object": item} for item in items]
         server.on("GET", resource_for_kind(kind).path(), stream(*events, bookmark(1, initial_end=True), end="silence"))
     server.on("GET", GROUP_PATH, reply(GROUP))
@@ -60,6 +60,27 @@ async def test_only_a_valid_conf_replaces_the_active_one(server, kubeconfig, eve
     finally:
         service.stop()
         assert await task == 0
+
+
+async def test_the_operator_shares_the_watch_of_queues_and_writes_only_their_status(
+    server, kubeconfig, eventually, tmp_path
+):
+    queues = resource_for_kind(QUEUES)
+    queue = {"metadata": {**QUEUE["metadata"], "finalizers": ["kopf.zalando.org/KopfFinalizerMarker"]}}
+    serve_gang(server, queue)
+    server.on("PATCH", queues.path("", "default", "status"), reply(queue))
+    file = tmp_path / "scheduler.conf"
+    file.write_text("actions: enqueue")
+    volcano = VolcanoSettings(conf=load_conf(file), source=str(file), name="batch", operator="true")
+    service = SchedulerService(settings(kubeconfig(server), volcano=volcano))
+    task = asyncio.create_task(service.run())
+    try:
+        await eventually(lambda: server.seen("PATCH", queues.path()))
+    finally:
+        service.stop()
+        assert await task == 0
+    assert [seen.body["status"] for seen in server.seen("PATCH", queues.path())] == [{"state": "Open", "pending": 1}]
+    assert len(server.seen("GET", queues.path())) == 1
 
 
 def test_volcano_is_not_imported_unless_enabled():

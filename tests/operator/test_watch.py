@@ -8,8 +8,9 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from scheduler.operator.watch import PATH, watch_profiles
-from tests.fakes.apiserver import FakeApiServer, status, stream
+from scheduler.client.supervise import stop_task
+from scheduler.operator.watch import FINALIZER, PATH, watch_profiles
+from tests.fakes.apiserver import FakeApiServer, gated, status, stream
 from tests.operator.profiles_served import GROUP_VERSION, listing, served, watchable
 from tests.operator.test_reconcile import body
 
@@ -108,3 +109,49 @@ async def test_the_watch_needs_no_user_name(monkeypatch: pytest.MonkeyPatch) -> 
         server.on("GET", PATH, status(404, "NotFound"))
         with pytest.raises(Exception, match="NotFound"):
             await watch_profiles(server.connection, lambda *_: None, on_signals_taken=lambda: None)
+
+
+def with_metadata(name: str, **metadata: Any) -> dict[str, Any]:
+    found = body(name)
+    return {**found, "metadata": {**found["metadata"], **metadata}}
+
+
+async def watch_once(server: FakeApiServer, listed: dict[str, Any], until: Any, eventually: Any) -> None:
+    """Watch one object until `until(heard)` holds. It changes once, after kopf has processed the listed version."""
+    heard: list[str | None] = []
+    processed = asyncio.Event()
+
+    def hear(kind: str | None, _found: Mapping[str, Any]) -> None:
+        heard.append(kind)
+        processed.set()
+
+    watchable(server)
+    changed = stream({"type": "MODIFIED", "object": listed}, end="silence")
+    server.on("GET", PATH, served(listing(listed), gated(processed, changed)))
+    task = asyncio.create_task(watch_profiles(server.connection, hear, on_signals_taken=lambda: None))
+    try:
+        await eventually(lambda: until(heard) or server.seen("PATCH"))
+    finally:
+        await stop_task(task)
+
+
+@pytest.mark.parametrize(
+    "metadata",
+    [
+        {"finalizers": ["kopf.zalando.org/KopfFinalizerMarker"]},
+        {"finalizers": ["kopf.zalando.org/KopfFinalizerMarker"], "deletionTimestamp": "2026-01-01T00:00:00Z"},
+        {"annotations": {"kopf.zalando.org/last-handled-configuration": "{", "kopf.zalando.org/touch-dummy": "x"}},
+    ],
+    ids=["finalizer", "finalizer of a deleted object", "annotations"],
+)
+async def test_the_marks_of_another_kopf_operator_are_ignored(metadata: dict[str, Any], eventually: Any) -> None:
+    async with FakeApiServer() as server:
+        await watch_once(server, with_metadata("a", **metadata), lambda heard: "MODIFIED" in heard, eventually)
+    assert {seen.method for seen in server.requests} == {"GET"}
+
+
+async def test_a_write_that_kopf_attempts_is_not_sent(eventually: Any, caplog: pytest.LogCaptureFixture) -> None:
+    listed = with_metadata("a", finalizers=[FINALIZER])  # kopf wants to remove it
+    async with FakeApiServer() as server:
+        await watch_once(server, listed, lambda _heard: f"kopf's PATCH of {PATH}/a" in caplog.text, eventually)
+    assert {seen.method for seen in server.requests} == {"GET"}

@@ -1,4 +1,4 @@
-"""Runs the watches that feed the status of PodGroups and ElasticQuotas."""
+"""Feeds the status keepers of PodGroups and ElasticQuotas with those objects and their pods."""
 
 from __future__ import annotations
 
@@ -6,13 +6,12 @@ import asyncio
 import logging
 from typing import TYPE_CHECKING, Any, Final, NoReturn
 
-from scheduler.client.backoff import Backoff
 from scheduler.client.informer import Informer, KeepPolicy
 from scheduler.client.kinds import PODS, Selection
 from scheduler.client.reflector import Reflector
+from scheduler.operator.cached import following
 from scheduler.operator.plugin_status.groups import LABEL, GroupStatus
 from scheduler.operator.plugin_status.quotas import QuotaStatus
-from scheduler.operator.watch import watch_resource
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -28,26 +27,27 @@ log = logging.getLogger(__name__)
 POLL: Final = 1.0
 """Seconds between checks whether the kind is available."""
 FIRST_EVENT: Final = 30
-"""Checks after which kopf is restarted if objects exist and it has delivered none."""
+"""Unused; kept for compatibility."""
 
 
 class StatusOperator:
-    """Each `keep_` method runs until it is cancelled. `between_attempts` wraps a handler that may move queued pods."""
+    """Each `keep_` method runs until it is cancelled. `between_attempts` wraps a handler that may move queued pods.
+
+    `connection` and `on_signals_taken` are accepted for compatibility, and ignored.
+    """
 
     def __init__(
         self,
         handle: Handle,
         session: Session,
-        connection: Connection,
+        connection: Connection | None = None,  # noqa: ARG002
         *,
         between_attempts: Callable[[Callable[..., None]], Callable[..., None]],
-        on_signals_taken: Callable[[], None],
+        on_signals_taken: Callable[[], None] | None = None,  # noqa: ARG002
     ) -> None:
         self._handle = handle
         self._session = session
-        self._connection = connection
         self._between_attempts = between_attempts
-        self._on_signals_taken = on_signals_taken
         self._quotas: QuotaStatus | None = None
 
     def on_pod(self, old: Pod | None, new: Pod | None) -> None:
@@ -80,35 +80,16 @@ class StatusOperator:
                 pods.remove(key)
 
     async def _keep(self, keeper: StatusKeeper[Any]) -> NoReturn:
-        """Run kopf while the scheduler can watch the kind. The scheduler reports a missing CRD or permission."""
-        backoff = Backoff(POLL)
+        """Feed a keeper while its kind is synced. The scheduler reports a missing CRD or permission."""
         while True:
-            while not self._handle.watched(keeper.kind).synced:  # noqa: ASYNC110 (there is no event for it)
-                await asyncio.sleep(POLL)
+            await self._wait_until(keeper, synced=True)
             log.info("Keeping the status of %s", keeper.kind)
             try:
-                await self._watch(keeper)
-            except Exception as exc:
-                log.warning("the watch of %s ended (%s: %s)", keeper.kind, type(exc).__name__, exc)
+                with following(self._handle.state.objects, keeper.kind, keeper.on_object):
+                    await self._wait_until(keeper, synced=False)
             finally:
                 keeper.reset()
-            await asyncio.sleep(backoff.next())
 
-    async def _watch(self, keeper: StatusKeeper[Any]) -> None:
-        kind, on_event, silent = keeper.kind, keeper.on_object, 0
-        names = kind.resource.group, kind.resource.version, kind.resource.plural
-        watch = asyncio.create_task(
-            watch_resource(self._connection, names, on_event, on_signals_taken=self._on_signals_taken), name=str(kind)
-        )
-        try:
-            while not watch.done() and self._handle.watched(kind).synced:
-                await asyncio.wait({watch}, timeout=POLL)
-                exist = next(iter(self._handle.state.objects.all(kind.key)), None) is not None
-                silent = silent + 1 if exist and not keeper.objects else 0
-                if silent > FIRST_EVENT:  # kopf's single API discovery can miss a new CRD
-                    raise TimeoutError("no object was delivered")
-        finally:
-            watch.cancel()
-            await asyncio.wait({watch})
-        if not watch.cancelled():
-            watch.result()
+    async def _wait_until(self, keeper: StatusKeeper[Any], *, synced: bool) -> None:
+        while self._handle.watched(keeper.kind).synced != synced:  # noqa: ASYNC110 (there is no event for it)
+            await asyncio.sleep(POLL)

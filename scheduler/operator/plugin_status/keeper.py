@@ -70,7 +70,7 @@ class StatusKeeper(abc.ABC, Generic[T]):
             self._work.put(description, partial(self._reconcile, key), urgent=False)
 
     def reset(self) -> None:
-        """Forget the objects and drop the queued writes, because the watch has ended."""
+        """Forget the objects and drop the queued writes, because the kind is no longer followed."""
         self._work.clear()
         self.objects.clear()
         self._settled.clear()

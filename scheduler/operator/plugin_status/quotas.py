@@ -60,7 +60,7 @@ class QuotaStatus(StatusKeeper[Amounts | None]):
             self._check_namespace(pod.metadata.namespace)
 
     def on_object(self, event: str | None, body: Mapping[str, Any]) -> None:
-        """Also check the namespace's other quotas, since only the first is kept."""
+        """Also check the namespace's first quota, which alone is kept and may now be another one."""
         super().on_object(event, body)
         self._check_namespace(body["metadata"]["namespace"])
 
@@ -114,5 +114,5 @@ class QuotaStatus(StatusKeeper[Amounts | None]):
         return True
 
     def _check_namespace(self, namespace: str) -> None:
-        for name in self.objects.get(namespace, ()):
-            self.check((namespace, name))
+        if quotas := self.objects.get(namespace):
+            self.check((namespace, min(quotas)))

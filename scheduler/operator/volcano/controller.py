@@ -4,19 +4,18 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from typing import TYPE_CHECKING, Any, Final, NoReturn
+from typing import TYPE_CHECKING, Final, NoReturn
 
-from scheduler.client.backoff import Backoff
 from scheduler.client.errors import ApiError, TransportError
 from scheduler.client.kinds import PODS, resource_for_kind
 from scheduler.client.workqueue import WorkQueue
+from scheduler.operator.cached import following
 from scheduler.operator.volcano.groups import GroupController
 from scheduler.operator.volcano.queues import QueueController
-from scheduler.operator.watch import watch_resource
 from scheduler.volcano.kinds import JOBS, POD_GROUPS, QUEUES
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Mapping
+    from collections.abc import Awaitable, Callable
 
     from scheduler.client.auth import Connection
     from scheduler.client.interface import Source
@@ -29,12 +28,14 @@ POLL: Final = 1.0
 """Seconds between checks whether the operator should run."""
 DETECT_EVERY: Final = 30.0
 FIRST_EVENT: Final = 30.0
+"""Unused; kept for compatibility."""
 
 
 class VolcanoOperator:
     """Create it before the informers start. It writes nothing until `run` is called.
 
     With `detect`, it is idle while the cluster serves Volcano's Job API, which comes with Volcano's controllers.
+    `connection` and `on_signals_taken` are accepted for compatibility, and ignored.
     """
 
     def __init__(
@@ -43,15 +44,13 @@ class VolcanoOperator:
         name: str,
         source: Source,
         session: Session,
-        connection: Connection,
+        connection: Connection | None = None,  # noqa: ARG002
         *,
         detect: bool,
-        on_signals_taken: Callable[[], None],
+        on_signals_taken: Callable[[], None] | None = None,  # noqa: ARG002
     ) -> None:
         self._handle = handle
         self._session = session
-        self._connection = connection
-        self._on_signals_taken = on_signals_taken
         self._volcano_found: bool | None = None if detect else False
         self._detect_at = 0.0 if detect else float("inf")
         self._active = False
@@ -74,37 +73,14 @@ class VolcanoOperator:
         log.info("Creating PodGroups for pods without one, and keeping the status of Queues")
         self._active = True
         self._groups.resync()
-        watch = asyncio.create_task(self._watch_queues(), name="Queues")
         try:
-            while await self._is_needed():
-                await asyncio.wait({watch}, timeout=POLL)
+            with following(self._handle.state.objects, QUEUES, self._queues.on_queue):
+                while await self._is_needed():  # noqa: ASYNC110 (there is no event for it)
+                    await asyncio.sleep(POLL)
         finally:
             self._active = False
             self._work.clear()
-            watch.cancel()
-            await asyncio.wait({watch})
-
-    async def _watch_queues(self) -> NoReturn:
-        backoff = Backoff(POLL)
-        while True:
             self._queues.forget_queues()
-            try:
-                await self._watch_once()
-            except Exception as exc:
-                log.warning("the watch of Queues ended (%s: %s)", type(exc).__name__, exc)
-            await asyncio.sleep(backoff.next())
-
-    async def _watch_once(self) -> None:
-        """Run kopf. Its single API discovery can miss a new CRD, so give up if not even the default queues arrive."""
-
-        def on_event(event: str | None, body: Mapping[str, Any]) -> None:
-            if not first_event.expired():
-                first_event.reschedule(None)
-            self._queues.on_queue(event, body)
-
-        names = QUEUES.resource.group, QUEUES.resource.version, QUEUES.resource.plural
-        async with asyncio.timeout(FIRST_EVENT) as first_event:
-            await watch_resource(self._connection, names, on_event, on_signals_taken=self._on_signals_taken)
 
     async def _is_needed(self) -> bool:
         if not (self._handle.watched(POD_GROUPS).synced and self._handle.watched(QUEUES).synced):

@@ -29,21 +29,25 @@ class QueueController:
         self._writer = writer
         self._submit = submit
         self._queues: dict[str, Manifest] = {}
+        self._children: dict[str, set[str]] = {}
         self._counts: Counter[tuple[str, str]] = Counter()
         self._counted: dict[str, tuple[str, str]] = {}
         """The queue and phase of each group, by UID."""
 
     def on_queue(self, event: str | None, body: Mapping[str, Any]) -> None:
-        """Handle a Queue event from kopf."""
+        """Handle a Queue event."""
         name = body["metadata"]["name"]
-        old = self._queues.pop(name, {})
+        if old := self._queues.pop(name, {}):
+            self._children[_parent(old)].remove(name)
+            if not self._children[_parent(old)]:
+                del self._children[_parent(old)]
         if event != "DELETED":
+            self._children.setdefault(_parent(body), set()).add(name)
             self._queues[name] = dict(body)
             self._enqueue(name)
         if _state(old) != _state(body):
-            for child, queue in self._queues.items():
-                if _parent(queue) == name:
-                    self._enqueue(child)
+            for child in sorted(self._children.get(name, ())):
+                self._enqueue(child)
 
     def on_group(self, old: CustomObject | None, new: CustomObject | None) -> None:
         """Handle a PodGroup event. Invalid groups are not counted."""
@@ -61,8 +65,9 @@ class QueueController:
                 self._enqueue(key[0])
 
     def forget_queues(self) -> None:
-        """Forget the queues, because their watch has ended."""
+        """Forget the queues, because they are no longer followed."""
         self._queues.clear()
+        self._children.clear()
 
     def _enqueue(self, name: str) -> None:
         is_new = not _state(self._queues.get(name, {}))

@@ -3,7 +3,6 @@
 import asyncio
 from types import SimpleNamespace
 
-from scheduler.api.kinds import manifest_of
 from scheduler.client.errors import ApiError, TransportError
 from scheduler.operator.volcano import controller
 from scheduler.volcano.kinds import PODS, QUEUES
@@ -11,7 +10,7 @@ from tests.fakes.volcano_status import StatusCluster
 
 
 async def test_operator_writes_only_while_volcano_is_known_to_be_absent(monkeypatch):
-    cluster, watches, probes = StatusCluster(), [], []
+    cluster, probes = StatusCluster(), []
     error = TransportError("timeout")
 
     async def request(_method, path, **_):
@@ -19,11 +18,7 @@ async def test_operator_writes_only_while_volcano_is_known_to_be_absent(monkeypa
         if error:
             raise error
 
-    async def watch(*_, **__):
-        watches.append(asyncio.current_task())
-        await asyncio.Event().wait()
-
-    for name, value in {"POLL": 0.001, "DETECT_EVERY": 0, "watch_resource": watch}.items():
+    for name, value in {"POLL": 0.001, "DETECT_EVERY": 0}.items():
         monkeypatch.setattr(controller, name, value)
     session = SimpleNamespace(request=request)
     operator = controller.VolcanoOperator(
@@ -39,29 +34,35 @@ async def test_operator_writes_only_while_volcano_is_known_to_be_absent(monkeypa
         error = ApiError(404, "NotFound", "")
         await cluster.until(lambda: cluster.stored(PODS, "early").metadata.annotations)
 
-        error = None
-        await cluster.until(lambda: watches and watches[0].done())
+        assert cluster.status(QUEUES, "default")["state"] == "Open"
+
+        error, before = None, len(probes)
+        await cluster.until(lambda: len(probes) > before + 1)
+        cluster.requests.clear()
         cluster.pod("late")
+        cluster.put(QUEUES, "late")
         await cluster.settle()
-        assert cluster.requests == ["POST", "PATCH"]
+        assert cluster.requests == []
         running.cancel()
 
 
-async def test_watch_that_delivers_no_queue_is_restarted(monkeypatch):
-    cluster, silent = StatusCluster(), [False, True]
-
-    async def watch(_connection, _names, on_event, **_):
-        if not silent.pop():
-            on_event(None, manifest_of(cluster.stored(QUEUES, "default")))
-        await asyncio.Event().wait()
-
-    for name, value in {"POLL": 0.001, "FIRST_EVENT": 0.001, "watch_resource": watch}.items():
-        monkeypatch.setattr(controller, name, value)
-    operator = controller.VolcanoOperator(
-        cluster.handle, "volcano", cluster.memory, None, None, detect=False, on_signals_taken=None
-    )
+async def test_queues_come_from_the_cache_while_it_is_synced(monkeypatch):
+    monkeypatch.setattr(controller, "POLL", 0)
+    cluster = StatusCluster()
+    store = cluster.handle.state.objects
+    operator = controller.VolcanoOperator(cluster.handle, "volcano", cluster.memory, None, detect=False)
     async with asyncio.TaskGroup() as tasks:
         running = tasks.create_task(operator.run())
-        await cluster.until(lambda: cluster.status(QUEUES, "default"))
+        await cluster.until(lambda: cluster.status(QUEUES, "default") == {"state": "Open"})
+        cluster.put(QUEUES, "new")
+        await cluster.until(lambda: cluster.status(QUEUES, "new") == {"state": "Open"})
+
+        store.set_error(QUEUES.key, "forbidden")
+        for _ in range(5):
+            await asyncio.sleep(0)
+        cluster.put(QUEUES, "missed")
+        await cluster.settle()
+        assert cluster.status(QUEUES, "missed") == {}
+        store.set_error(QUEUES.key, "")
+        await cluster.until(lambda: cluster.status(QUEUES, "missed") == {"state": "Open"})
         running.cancel()
-    assert cluster.status(QUEUES, "default") == {"state": "Open"}
