@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from scheduler.app.plugin_status import PluginStatus
+from scheduler.framework.backlog import Backlog
 from scheduler.operator.active_config import ActiveConfiguration
 from scheduler.operator.config_reload import follow
 
@@ -36,8 +37,12 @@ class Operators:
         leads: Callable[[], bool],
         on_signals_taken: Callable[[], None],
     ) -> None:
+        assert scheduler.handle is not None
+        self._handle = scheduler.handle
         self._settings = settings
+        self._scheduler = scheduler
         self.configuration = ActiveConfiguration(scheduler, settings)
+        self.backlog = Backlog(self._handle)
         self._profiles: ProfileOperator | None = None
         self._volcano: VolcanoService | None = None
         if settings.scheduler_profiles:
@@ -75,3 +80,7 @@ class Operators:
         if self._volcano is not None:
             self._volcano.lead(supervisor)
         supervisor.start(self._plugin_status.run(supervisor), "status of the plugins' objects")
+        if self._scheduler.pod_groups is not None:
+            from scheduler.gangs.status import restore_conditions
+
+            restore_conditions(self._handle, self._scheduler.profiles)

@@ -158,6 +158,7 @@ class SchedulerService:
                     server=server,
                     grace=self._settings.grace,
                     fence=fence,
+                    backlog=self._operators.backlog,
                 )
                 await watch
         log.info("Berth has ended")

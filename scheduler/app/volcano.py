@@ -6,6 +6,7 @@ import logging
 from typing import TYPE_CHECKING
 
 from scheduler.config.volcano.flags import AUTO
+from scheduler.framework.backlog import with_backlog
 from scheduler.operator.config_reload import poll_file
 from scheduler.operator.volcano_reload import ConfReload
 from scheduler.volcano.metrics import VolcanoMetrics
@@ -44,7 +45,8 @@ class VolcanoService:
             raise ValueError("the scheduler was assembled without a Volcano profile")
         self._settings = settings
         self._runner = runner
-        runner.listeners += [StatusReporter(handle, settings.name).publish, VolcanoMetrics(handle).observe]
+        reporter = StatusReporter(with_backlog(handle), settings.name)
+        runner.listeners += [reporter.publish, VolcanoMetrics(handle).observe]
         self._operator = None
         if settings.has_operator:
             from scheduler.operator.volcano.controller import VolcanoOperator

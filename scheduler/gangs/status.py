@@ -13,8 +13,12 @@ from msgspec.structs import replace
 from scheduler.api.decode import DecodeError, decode_as
 from scheduler.api.pod_groups import INITIALLY_SCHEDULED, POD_GROUPS, Condition, PodGroup
 from scheduler.client.errors import ApiError, NotLeadingError, TransportError
+from scheduler.framework.backlog import with_backlog
+from scheduler.framework.pod_groups import PodGroups
 
 if TYPE_CHECKING:
+    from collections.abc import Container
+
     from scheduler.framework.handle import Handle
 
 log = logging.getLogger(__name__)
@@ -29,7 +33,7 @@ class StatusWriter:
     """Writes each group's latest condition in the background, one request at a time. True never becomes False."""
 
     def __init__(self, handle: Handle) -> None:
-        self._handle = handle
+        self._handle = with_backlog(handle)
         self._wanted: dict[str, Condition] = {}
         """By the UID of each PodGroup that is being written."""
 
@@ -94,6 +98,18 @@ class StatusWriter:
                 "status": {"conditions": msgspec.to_builtins(conditions)},
             }
             group = decode_as(PodGroup, await writer.patch(POD_GROUPS, *group.key, patch, status=True))
+
+
+def restore_conditions(handle: Handle, schedulers: Container[str]) -> None:
+    """Report the groups that one of `schedulers` has bound, but whose condition the previous leader did not write."""
+    groups, writer = PodGroups(handle.state), StatusWriter(handle)
+    for stored in handle.state.objects.all(POD_GROUPS.key):
+        group = groups.last_known((stored.metadata.namespace, stored.metadata.name))
+        if group is None or any((c.type, c.status) == (INITIALLY_SCHEDULED, "True") for c in group.status.conditions):
+            continue
+        bound = [pod for pod in groups.scheduled(group.key) if pod.scheduler_name in schedulers]
+        if bound and len(bound) >= groups.minimum(group):
+            writer.set(group, SCHEDULED, "")
 
 
 def _updated(group: PodGroup, wanted: Condition) -> list[Condition] | None:

@@ -7,9 +7,23 @@ import logging
 from typing import TYPE_CHECKING, Any
 
 import pytest
+from msgspec.structs import replace
 
+from scheduler.api.pod_groups import POD_GROUPS
+from scheduler.app.service import SchedulerService
 from scheduler.app.shutdown import ExitReason, shut_down
+from scheduler.assembly.volcano_settings import VolcanoSettings
+from scheduler.client import kinds
 from scheduler.client.fencing import WriteFence
+from scheduler.client.supervise import Supervisor
+from scheduler.config.features import FeatureGates
+from scheduler.config.volcano.load import load_conf
+from scheduler.volcano import kinds as volcano_kinds
+from tests.app.live import LEASE, LEASES, serve, settings
+from tests.app.test_service import free_lease, lease
+from tests.app.test_volcano import QUEUE
+from tests.builders import pod
+from tests.fakes.apiserver import bookmark, reply, stream
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -100,7 +114,7 @@ async def test_the_lease_is_kept_while_a_bind_may_still_take_effect(end, caplog:
     """Another scheduler that got it at once might decide on the same pod."""
     with caplog.at_level(logging.ERROR):
         assert "lease" not in await end(Parts(unfinished=2), grace=7.0)
-    assert caplog.messages == ["2 binding cycles did not end within 7 s"]
+    assert caplog.messages == ["2 evictions or binding cycles did not end within 7 s"]
 
 
 async def test_without_an_election_there_is_nothing_to_release(end) -> None:
@@ -148,3 +162,82 @@ async def test_the_lease_is_released_only_if_no_write_can_still_land(end, status
     asyncio.get_running_loop().call_later(after, permit.finish, status)
     assert ("lease" in await end(Parts(), fence=fence)) is released
     assert not fence.is_open
+
+
+def serve_backlog(server, kind: str, tmp_path) -> dict[str, Any]:
+    """Serve objects that each need a write, and answer those writes after 50 ms. Return the service's settings."""
+    names = [f"o{number}" for number in range(200)]
+    metadata = [{"name": name, "namespace": "default", "uid": name, "resourceVersion": "1"} for name in names]
+
+    async def slowly(request):
+        await asyncio.sleep(0.05)
+        return await reply({"metadata": metadata[0]})(request)
+
+    def watchable(watched, items, subresource=""):
+        events = [{"type": "ADDED", "object": item} for item in items]
+        resource = kinds.resource_for_kind(watched)
+        server.on("GET", resource.path(), stream(*events, bookmark(1, initial_end=True), end="silence"))
+        for name in names if items else ():
+            server.on("PATCH", resource.path("default", name, subresource), slowly)
+
+    server.on("POST", "/apis/events.k8s.io/v1/namespaces/default/events", slowly)
+    if kind == "Volcano PodGroups":
+        for watched in volcano_kinds.WATCHES:
+            watchable(watched, [])
+        watchable(volcano_kinds.QUEUES, [QUEUE])
+        watchable(volcano_kinds.POD_GROUPS, [{"metadata": meta, "spec": {"minMember": 1}} for meta in metadata])
+        file = tmp_path / "scheduler.conf"
+        file.write_text("actions: enqueue")
+        return {"volcano": VolcanoSettings(conf=load_conf(file), source=str(file), name="volcano", operator="false")}
+    pods = [pod(name).uid(name).scheduler("berth") for name in names]
+    if kind == "in-tree PodGroups":
+        pods = [
+            one.on("n").set("spec.schedulingGroup", {"podGroupName": name})
+            for one, name in zip(pods, names, strict=True)
+        ]
+        spec = {"schedulingPolicy": {"gang": {"minCount": 1}}}
+        watchable(POD_GROUPS, [{"metadata": meta, "spec": spec} for meta in metadata], "status")
+    for name in names:
+        server.on("PATCH", kinds.PODS.path("default", name, "status"), slowly)
+    serve(server, pods=[one.build() for one in pods])
+    return {"feature_gates": FeatureGates({"GenericWorkload": kind == "in-tree PodGroups"})}
+
+
+@pytest.mark.parametrize("kind", ["Volcano PodGroups", "in-tree PodGroups", "pod conditions and events"])
+async def test_a_backlog_of_statuses_is_left_to_the_next_leader(
+    server, kubeconfig, eventually, monkeypatch, caplog, tmp_path, kind
+) -> None:
+    monkeypatch.setattr("scheduler.app.shutdown._DRAIN_TIME", 0.01)
+    monkeypatch.setattr("scheduler.app.shutdown._QUIET_TIME", 10.0)
+    free_lease(server)
+    given = settings(kubeconfig(server), elects=True, grace=60.0, **serve_backlog(server, kind, tmp_path))
+    limited = replace(given.config.client_connection, qps=40.0, burst=20)
+    service = SchedulerService(replace(given, config=replace(given.config, client_connection=limited)))
+    task = asyncio.create_task(service.run())
+    await eventually(lambda: len(server.seen("PATCH")) > 10)
+    server.on("GET", LEASE, reply(lease(server.seen("POST", LEASES)[0].body["spec"]["holderIdentity"])))
+    caplog.clear()
+    service.stop()
+    assert await task == 0
+    assert server.seen("PUT", LEASE)[-1].body["spec"]["holderIdentity"] == ""
+    assert len(server.seen("PATCH")) < 200
+    assert [record.getMessage() for record in caplog.records if record.levelno >= logging.ERROR] == []
+
+
+@pytest.mark.looptime
+async def test_a_write_in_flight_gets_its_response_before_its_task_is_cancelled() -> None:
+    fence, supervisor, parts = WriteFence(lambda: 15.0), Supervisor(), Parts()
+
+    async def annotate() -> None:
+        permit, status = fence.permit(30.0), None
+        permit.used = True
+        try:
+            await asyncio.sleep(0.5)
+            status = 200
+        finally:
+            permit.finish(status)
+
+    supervisor.start(annotate(), "annotations", may_end=True)
+    await asyncio.sleep(0)
+    await shut_down(parts, parts, supervisor, leadership=parts, server=None, grace=20.0, fence=fence)
+    assert "lease" in parts.order

@@ -5,8 +5,8 @@ from __future__ import annotations
 from scheduler.api.pod_groups import POD_GROUPS
 from scheduler.client.errors import ApiError
 from scheduler.client.memory import MemoryWriter
-from scheduler.gangs.status import StatusWriter
-from tests.gangs.rig import GROUPS, GangRig
+from scheduler.gangs.status import StatusWriter, restore_conditions
+from tests.gangs.rig import GROUPS, GangRig, machine, members
 
 
 async def test_true_never_becomes_false_even_from_a_stale_version():
@@ -48,3 +48,21 @@ async def test_a_missing_permission_is_reported_with_its_fix():
     await rig.scheduler.settle()
     [note] = rig.notes("FailedStatusUpdate")
     assert "berth config rbac" in note
+
+
+async def test_a_new_leader_writes_the_condition_of_gangs_that_are_bound_without_it():
+    rig = GangRig()
+    rig.cluster.put(machine("n", cpu=8).build())
+    for name, scheduler, bound in (
+        ("whole", "default-scheduler", 2),
+        ("part", "default-scheduler", 1),
+        ("other", "x", 2),
+    ):
+        rig.group(name, 2)
+        for pod in members(name, bound):
+            rig.cluster.put(pod.scheduler(scheduler).on("n").build())
+    rig.group("empty", None)
+    restore_conditions(rig.scheduler.handle, rig.scheduler.profiles)
+    await rig.scheduler.settle()
+    assert rig.verdict("whole") == ("True", "Scheduled", "")
+    assert [rig.conditions(name) for name in ("part", "other", "empty")] == [(), (), ()]

@@ -144,9 +144,12 @@ async def watch_once(server: FakeApiServer, listed: dict[str, Any], until: Any, 
     ],
     ids=["finalizer", "finalizer of a deleted object", "annotations"],
 )
-async def test_the_marks_of_another_kopf_operator_are_ignored(metadata: dict[str, Any], eventually: Any) -> None:
+async def test_the_marks_of_another_kopf_operator_are_ignored(
+    metadata: dict[str, Any], eventually: Any, caplog: pytest.LogCaptureFixture
+) -> None:
     async with FakeApiServer() as server:
         await watch_once(server, with_metadata("a", **metadata), lambda heard: "MODIFIED" in heard, eventually)
+    assert "was not sent" not in caplog.text
     assert {seen.method for seen in server.requests} == {"GET"}
 
 

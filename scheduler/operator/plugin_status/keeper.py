@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar
 
 from scheduler.client.errors import ApiError
 from scheduler.client.workqueue import WorkQueue
+from scheduler.framework.backlog import with_backlog
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -40,7 +41,7 @@ class StatusKeeper(abc.ABC, Generic[T]):
         self.objects: dict[str, dict[str, Mapping[str, Any]]] = {}
         """The latest version of each object, by namespace and name."""
         self._handle = handle
-        self._work = WorkQueue(handle.spawn)
+        self._work = WorkQueue(with_backlog(handle).spawn)
         self._settled: dict[Key, tuple[str, object, T]] = {}
 
     @abc.abstractmethod

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final, NoReturn
 from scheduler.client.errors import ApiError, TransportError
 from scheduler.client.kinds import PODS, resource_for_kind
 from scheduler.client.workqueue import WorkQueue
+from scheduler.framework.backlog import with_backlog
 from scheduler.operator.cached import following
 from scheduler.operator.volcano.groups import GroupController
 from scheduler.operator.volcano.queues import QueueController
@@ -54,7 +55,7 @@ class VolcanoOperator:
         self._volcano_found: bool | None = None if detect else False
         self._detect_at = 0.0 if detect else float("inf")
         self._active = False
-        self._work = WorkQueue(handle.spawn)
+        self._work = WorkQueue(with_backlog(handle).spawn)
         self._groups = GroupController(handle, name, self._submit)
         self._queues = QueueController(handle.writer, self._submit)
         source.informer(PODS).add_handler(self._groups.on_pod)

@@ -1,0 +1,61 @@
+"""Tracks the background writes that the next leader can redo, such as statuses, apart from binds and evictions."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from typing import TYPE_CHECKING, Any, Final
+
+from msgspec.structs import replace
+
+if TYPE_CHECKING:
+    from collections.abc import Coroutine
+
+    from scheduler.framework.handle import Handle
+
+log = logging.getLogger(__name__)
+
+_SHARED: Final = "berth.dev/backlog"
+
+
+class Backlog:
+    """Runs the tasks that are spawned through `with_backlog(handle)`, for as long as its creator holds it.
+
+    `Scheduler.settle` does not wait for them, so they do not delay a shutdown.
+    """
+
+    def __init__(self, handle: Handle) -> None:
+        self._tasks: set[asyncio.Task[None]] = set()
+        self._closed = False
+        handle.shared[_SHARED] = self
+
+    def spawn(self, work: Coroutine[Any, Any, None]) -> None:
+        """Start a task, or drop the work after `close`."""
+        if self._closed:
+            work.close()
+            return
+        task = asyncio.get_running_loop().create_task(work)
+        self._tasks.add(task)
+        task.add_done_callback(self._finished)
+
+    async def wait(self) -> None:
+        """Wait for the tasks that are running now."""
+        if self._tasks:
+            await asyncio.wait(self._tasks)
+
+    async def close(self) -> None:
+        """Cancel the tasks, and accept no more."""
+        self._closed = True
+        for task in self._tasks:
+            task.cancel()
+        await self.wait()
+
+    def _finished(self, task: asyncio.Task[None]) -> None:
+        self._tasks.discard(task)
+        if not task.cancelled() and (exc := task.exception()) is not None:
+            log.error("A background write failed", exc_info=exc)
+
+
+def with_backlog(handle: Handle) -> Handle:
+    """Return a handle whose `spawn` uses the scheduler's Backlog if it has one. A simulation has none."""
+    return replace(handle, spawn=lambda work: handle.shared.get(_SHARED, handle).spawn(work))
