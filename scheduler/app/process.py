@@ -32,6 +32,10 @@ def run_process(settings: Settings) -> int:
 
 
 async def _run(settings: Settings) -> int:
+    service = SchedulerService(settings, on_signals_taken=lambda: signals.install())
+    signals = StopSignals(service.stop)
+    signals.install()
+    asyncio.get_running_loop().add_signal_handler(signal.SIGUSR2, service.debug)
     log.info("Starting Berth %s, which decides as kube-scheduler %s does", __version__, KUBERNETES_VERSION)
     if compiled is None:
         log.warning(
@@ -40,10 +44,6 @@ async def _run(settings: Settings) -> int:
         )
     for warning in settings.warnings:
         log.warning("%s", warning)
-    service = SchedulerService(settings, on_signals_taken=lambda: signals.install())
-    signals = StopSignals(service.stop)
-    signals.install()
-    asyncio.get_running_loop().add_signal_handler(signal.SIGUSR2, service.debug)
     return await service.run()
 
 

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final, Protocol, cast
 from scheduler.cli.errors import FAILED, OK
 from scheduler.cli.global_flags import add_global_flags, command_first
 from scheduler.cli.streams import escaped_output
+from scheduler.startup import exit_on_sigterm, restore_sigterm
 from scheduler.version import KUBERNETES_VERSION, __version__
 
 if TYPE_CHECKING:
@@ -91,6 +92,16 @@ def main(arguments: Sequence[str] | None = None, program: str = "berth") -> int:
     """Run one command; its exit code: 0, 1 if it failed, 2 if what it was given can't be used."""
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy would start unused BLAS threads
     given = command_first(sys.argv[1:] if arguments is None else arguments, COMMANDS)
+    if given[:1] != ["run"]:
+        return _main(given, program)
+    exit_on_sigterm()  # The package has done this already, unless flags come first or another program calls `main`.
+    try:
+        return _main(given, program)
+    finally:
+        restore_sigterm()
+
+
+def _main(given: Sequence[str], program: str) -> int:
     # Each command's module takes its time to load, so only the one that is asked for is, where that is plain.
     one_is_enough = bool(given) and given[0] in COMMANDS and given[0] != "help"
     parser = build_parser(program, given[:1] if one_is_enough else COMMANDS)
