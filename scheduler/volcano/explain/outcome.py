@@ -10,6 +10,7 @@ from scheduler.explain.views import Blocker, Excess, Members
 from scheduler.framework.explain.wording import count, quantity, resource_word
 from scheduler.volcano.explain.queues import MAX_NAMES, amounts, lineage
 from scheduler.volcano.model.resource import Resource
+from scheduler.volcano.model.result import INVALID_HIERARCHY
 from scheduler.volcano.model.task import TaskStatus
 
 if TYPE_CHECKING:
@@ -70,7 +71,7 @@ class Outcome:
         ready = self._ready >= self._needed and (self._binding or job.roles_ready())
         if ready or (job.phase == COMPLETED and not self.pending):
             return SCHEDULED
-        if result is None or job.error:
+        if result is None or job.error or any(hold.reason == INVALID_HIERARCHY for hold in self.holds):
             return UNSCHEDULABLE
         if not job.tasks:
             return UNSCHEDULABLE if result.phase == PENDING else ADMITTED
@@ -134,7 +135,7 @@ class Outcome:
         found: dict[tuple[str, str, str], Blocker] = {}
         for hold in self.holds:
             # A group's pods are created only after it is enqueued, so their absence is not what holds it.
-            if self.job.tasks or self.job.error or hold.stage != "valid":
+            if self.job.tasks or self.job.error or hold.stage != "valid" or hold.reason == INVALID_HIERARCHY:
                 blocker = self._blocker(hold)
                 found.setdefault((blocker.plugin, blocker.limit, blocker.queue), blocker)
         return tuple(found.values())

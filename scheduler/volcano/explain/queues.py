@@ -75,7 +75,7 @@ def _view(name: str, jobs: Sequence[Job], result: SessionResult) -> QueueView:
     spec, deserved = found.queue.spec, found.deserved
     return replace(
         view,
-        state=found.queue.status.state or UNKNOWN,
+        state="Invalid" if found.error else found.queue.status.state or UNKNOWN,
         parent=spec.parent,
         weight=spec.weight,
         share=None

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING, Final
 
+from scheduler.api.quantity import parse
 from scheduler.api.times import parse_time
 from scheduler.api.volcano import DEFAULT_QUEUE, PENDING, PodGroup
 from scheduler.volcano.model.resource import EMPTY, MAX_AMOUNT, Resource
@@ -70,12 +71,14 @@ class Job:
         self.phase = group.status.phase or PENDING
         self.min_member = spec.min_member
         self.roles_apply = spec.min_member >= sum(spec.min_task_member.values())
-        self._role_minimums = spec.min_task_member if self.roles_apply else {}
+        self._role_minimums = {role: n for role, n in spec.min_task_member.items() if n and self.roles_apply}
         self.created = 0.0
         self.min_resources: Resource | None = None
         self.error = ""
         try:
             self.created = parse_time(created) if created else 0.0
+            for text in (spec.min_resources or {}).values():
+                parse(text)  # resourcequota also reads the names that `Resource` leaves out
             self.min_resources = None if spec.min_resources is None else Resource.parse(spec.min_resources)
         except ValueError as exc:
             self.error = f"the PodGroup is invalid: {exc}"

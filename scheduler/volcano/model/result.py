@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
@@ -14,6 +14,9 @@ if TYPE_CHECKING:
     from scheduler.cycle.group.transaction import Plan
     from scheduler.volcano.model.task import TaskStatus
 
+INVALID_HIERARCHY: Final = "InvalidHierarchy"
+"""The reason of a hold for a job whose queue is not a leaf below the root."""
+
 
 class Hold(msgspec.Struct, frozen=True):
     """Why a job was held back. The session fills in `plugin` and `stage`."""
@@ -24,7 +27,7 @@ class Hold(msgspec.Struct, frozen=True):
     queue: str = ""
     """The queue whose limit applies, which may be an ancestor of the job's."""
     limit: str = ""
-    """capability, deserved, closed, cluster or quota."""
+    """capability, deserved, closed, hierarchy, cluster or quota."""
     needed: Resource | None = None
     allowed: Resource | None = None
     plugin: str = ""
@@ -112,6 +115,8 @@ class QueueResult(msgspec.Struct):
     inqueue: Resource = EMPTY
     share: float = 0.0
     overused: bool = False
+    error: str = ""
+    """Why the queue is not part of the hierarchy."""
 
 
 class GroupEvent(msgspec.Struct, frozen=True):

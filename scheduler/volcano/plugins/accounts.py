@@ -22,7 +22,7 @@ _NO_LIMIT: Final = Resource({CPU: UNLIMITED, MEMORY: UNLIMITED})
 
 
 class HierarchyError(ValueError):
-    """The queues do not form a tree that has jobs only in its leaves."""
+    """The root queue does not exist."""
 
 
 @dataclass(eq=False, slots=True)
@@ -41,6 +41,9 @@ class Account:
     """Reserved for admitted jobs."""
     elastic: Resource = EMPTY
     """Allocated above the jobs' minResources."""
+    is_leaf: bool = True
+    error: str = ""
+    """Why its parents do not lead to the root."""
 
     @property
     def lineage(self) -> tuple[Account, ...]:
@@ -60,8 +63,16 @@ def flat_accounts(session: SessionView) -> dict[str, Account]:
 
 
 def tree_accounts(session: SessionView) -> dict[str, Account]:
-    """Return an account for every queue, linked to its ancestors. Raises HierarchyError."""
-    children = _children(session)
+    """Return an account for every queue, linked to its ancestors. Raises HierarchyError.
+
+    A queue whose parents do not lead to the root has an `error`. Its usage still counts towards the root.
+    """
+    if ROOT_QUEUE not in session.queues:
+        raise HierarchyError(f'queue "{ROOT_QUEUE}" does not exist')
+    children: dict[str, list[QueueInfo]] = {}
+    for name, queue in session.queues.items():
+        if name != ROOT_QUEUE:
+            children.setdefault(_parent(queue), []).append(queue)
     root = session.queues[ROOT_QUEUE]
     limit = root.capability or EMPTY
     if limit.is_empty():
@@ -71,34 +82,41 @@ def tree_accounts(session: SessionView) -> dict[str, Account]:
     while stack:
         parent, inherited = stack.pop()
         siblings = children.get(parent.queue.name, [])
+        parent.is_leaf = not siblings
         shared = _unguaranteed(parent.capability, siblings)
         for queue in siblings:
             limit = _declared_capability(queue, inherited)
             deserved = queue.deserved.at_least(queue.guarantee)
             accounts[queue.name] = Account(queue, (shared + queue.guarantee).capped(limit), parent.lineage, deserved)
             stack.append((accounts[queue.name], limit))
-    if unreachable := session.queues.keys() - accounts.keys():
-        raise HierarchyError(f'the parents of queue "{min(unreachable)}" form a cycle')
+    for name, error in _detached(session.queues, session.queues.keys() - accounts.keys()).items():
+        queue = session.queues[name]
+        deserved = queue.deserved.at_least(queue.guarantee)
+        accounts[name] = Account(queue, EMPTY, (accounts[ROOT_QUEUE],), deserved, error=error)
     accounts[ROOT_QUEUE].deserved = Resource.total(accounts[q.name].deserved for q in children.get(ROOT_QUEUE, []))
     _add_usage(accounts, session.jobs.values())
     return accounts
 
 
-def _children(session: SessionView) -> dict[str, list[QueueInfo]]:
-    """Return the children of each queue that has some. Raises HierarchyError."""
-    if ROOT_QUEUE not in session.queues:
-        raise HierarchyError(f'queue "{ROOT_QUEUE}" does not exist')
-    children: dict[str, list[QueueInfo]] = {}
-    for name, queue in session.queues.items():
-        if name != ROOT_QUEUE:
-            parent = queue.spec.parent or ROOT_QUEUE
-            if parent not in session.queues:
-                raise HierarchyError(f'the parent "{parent}" of queue "{name}" does not exist')
-            children.setdefault(parent, []).append(queue)
-    for job in session.jobs.values():
-        if job.queue in children:
-            raise HierarchyError(f'PodGroup {job.key} is in queue "{job.queue}", which is not a leaf')
-    return children
+def _parent(queue: QueueInfo) -> str:
+    return queue.spec.parent or ROOT_QUEUE
+
+
+def _detached(queues: Mapping[str, QueueInfo], names: Iterable[str]) -> dict[str, str]:
+    """Return, for queues that are not below the root, the missing parent or the cycle that is the cause."""
+    errors: dict[str, str] = {}
+    for start in sorted(names):
+        name, last = start, start
+        path: dict[str, None] = {}
+        while name in queues and name not in path and name not in errors:
+            path[name] = None
+            name, last = _parent(queues[name]), name
+        if name in queues:
+            error = errors.get(name, f'the parents of queue "{name}" form a cycle')
+        else:
+            error = f'the parent "{name}" of queue "{last}" does not exist or cannot be read'
+        errors |= dict.fromkeys(path, error)
+    return errors
 
 
 def _unguaranteed(available: Resource, queues: Iterable[QueueInfo]) -> Resource:

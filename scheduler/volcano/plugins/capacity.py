@@ -7,20 +7,21 @@ from typing import TYPE_CHECKING
 from scheduler.api.resource_names import CPU, MEMORY
 from scheduler.config.volcano.types import PluginOption, Switch
 from scheduler.volcano.model.resource import TOLERANCE, Resource
-from scheduler.volcano.model.result import Hold
+from scheduler.volcano.model.result import INVALID_HIERARCHY, Hold
 from scheduler.volcano.plugins.accounts import Account, HierarchyError, flat_accounts, tree_accounts
 from scheduler.volcano.plugins.admission import overflow
 from scheduler.volcano.plugins.queue_policy import QueuePolicy, check_capability, share_hold
-from scheduler.volcano.session.plugin import SessionView, VictimQueueOrder
+from scheduler.volcano.session.plugin import JobValid, SessionView, VictimQueueOrder
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from scheduler.volcano.model.job import Job
     from scheduler.volcano.model.queue import QueueInfo
     from scheduler.volcano.model.task import Task
 
 
-class Capacity(QueuePolicy, VictimQueueOrder):
+class Capacity(QueuePolicy, VictimQueueOrder, JobValid):
     """Lets a queue grow to its capability, and lets others reclaim what it has above spec.deserved."""
 
     def __init__(self, option: PluginOption, session: SessionView) -> None:
@@ -37,7 +38,7 @@ class Capacity(QueuePolicy, VictimQueueOrder):
             try:
                 return tree_accounts(self.session)
             except HierarchyError as exc:
-                self._invalid = Hold(f"the queue hierarchy is invalid: {exc}", "InvalidHierarchy")
+                self._invalid = Hold(f"the queue hierarchy is invalid: {exc}", INVALID_HIERARCHY)
         accounts = flat_accounts(self.session)
         for account in accounts.values():
             account.deserved = account.queue.deserved.capped(account.capability).at_least(account.queue.guarantee)
@@ -52,8 +53,19 @@ class Capacity(QueuePolicy, VictimQueueOrder):
         return self.share(account) > 1
 
     def check_open(self, queue: QueueInfo) -> Hold | None:
-        """Also hold every queue while the hierarchy is invalid, as Volcano does."""
-        return self._invalid or super().check_open(queue)
+        """Also hold a queue that is not a leaf below the root."""
+        return self._check_position(queue.name) or super().check_open(queue)
+
+    def check_valid(self, job: Job) -> Hold | None:
+        """Hold a job whose queue is not a leaf below the root. Volcano holds all other queues as well."""
+        return self._check_position(job.queue)
+
+    def _check_position(self, name: str) -> Hold | None:
+        account = self.accounts[name]
+        if account.is_leaf and not account.error:
+            return self._invalid
+        problem = account.error or f'queue "{name}" is not a leaf, and only leaf queues take groups'
+        return Hold(f"the queue hierarchy is invalid: {problem}", INVALID_HIERARCHY, queue=name, limit="hierarchy")
 
     def compare_queues(self, left: QueueInfo, right: QueueInfo) -> float:
         """Order by priority, then by the shares of the two branches below the closest common ancestor."""

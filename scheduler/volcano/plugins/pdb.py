@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from functools import cached_property
 from typing import TYPE_CHECKING
 
 from scheduler.plugins.defaultpreemption.budgets import KIND, Budgets
@@ -11,7 +10,9 @@ from scheduler.volcano.session.plugin import Preemptable, Reclaimable
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from scheduler.config.volcano.types import PluginOption
     from scheduler.volcano.model.task import Task
+    from scheduler.volcano.session.plugin import SessionView
 
 
 class Pdb(Preemptable, Reclaimable):
@@ -20,15 +21,22 @@ class Pdb(Preemptable, Reclaimable):
     As in Volcano, earlier evictions of the session are not counted, and a pod without labels is never a victim.
     """
 
-    @cached_property
-    def _budgets(self) -> list[Budgets]:
-        # One snapshot each: Volcano charges a pod to every budget, while kube-scheduler stops at an exhausted one.
-        return [Budgets([budget]) for budget in self.session.state.objects.all(KIND)]
+    def __init__(self, option: PluginOption, session: SessionView) -> None:
+        super().__init__(option, session)
+        self._budgets: dict[str, list[Budgets]] = {}
+
+    def _budgets_in(self, namespace: str) -> list[Budgets]:
+        if namespace not in self._budgets:
+            # One snapshot each: Volcano charges a pod to every budget, while kube-scheduler stops at an exhausted one.
+            stored = self.session.state.objects.in_namespace(KIND, namespace)
+            self._budgets[namespace] = [Budgets([budget]) for budget in stored]
+        return self._budgets[namespace]
 
     def preemptable(self, preemptor: Task, candidates: Sequence[Task]) -> list[Task]:  # noqa: ARG002
         """Return the tasks that violate no budget if the candidates are evicted in order."""
         pods = [task.pod for task in candidates]
-        violations = [budget.violating(pods) for budget in self._budgets]
+        namespaces = {pod.namespace for pod in pods}
+        violations = [budget.violating(pods) for name in namespaces for budget in self._budgets_in(name)]
         return [
             task
             for index, task in enumerate(candidates)

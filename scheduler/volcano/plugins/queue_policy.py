@@ -81,6 +81,7 @@ class QueuePolicy(QueueOrder, JobEnqueueable, Allocatable, Preemptive, Reclaimab
             result = self.session.result.queues[name]
             result.deserved, result.capability, result.inqueue = account.deserved, account.capability, account.inqueue
             result.share, result.overused = self.share(account), self.is_overused(account)
+            result.error = account.error
 
 
 def check_capability(account: Account, used: Resource, request: Resource) -> Hold | None:

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from scheduler.api import volcano as api
 from scheduler.volcano.model.resource import Resource
-from scheduler.volcano.model.result import Hold, JobResult, QueueResult, WaitingTask
+from scheduler.volcano.model.result import INVALID_HIERARCHY, Hold, JobResult, QueueResult, WaitingTask
 from scheduler.volcano.model.task import TaskStatus
 from scheduler.volcano.session.session import JobNotes
 
@@ -50,7 +50,8 @@ def job_result(session: Session, job: Job) -> JobResult:
         session.is_active(job)  # records why a job that no action looked at is invalid
     notes = session.notes.get(job.key) or JobNotes()
     holds = [Hold(job.error, _INVALID, stage="valid")] if job.error else list(notes.holds.values())
-    error = job.error or next((hold.message for hold in holds if hold.stage == "error"), "")
+    faults = (hold.message for hold in holds if hold.stage == "error" or hold.reason == INVALID_HIERARCHY)
+    error = job.error or next(faults, "")
     tasks = sorted((task for status in _WAITING for task in job.with_status(status)), key=lambda task: task.pod.name)
     waiting = [_waiting_task(task, notes) for task in tasks]
     reasons = Counter(task.reason for task in waiting if task.status is TaskStatus.PENDING)

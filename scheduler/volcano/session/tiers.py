@@ -100,6 +100,8 @@ class Tiers:
 
     def __init__(self, conf: VolcanoConf, plugins: Mapping[str, Plugin]) -> None:
         self._valid = Hook(conf, plugins, hooks.JobValid)
+        # A fault of the queue is named before a lack of pods, which may be its consequence.
+        self._valid.plugins.sort(key=lambda plugin: not isinstance(plugin, hooks.QueueOrder))
         self._ready = Hook(conf, plugins, hooks.JobReady, Switch.JOB_READY)
         self._pipelined = Hook(conf, plugins, hooks.JobPipelined, Switch.JOB_PIPELINED)
         self._starving = Hook(conf, plugins, hooks.JobStarving, Switch.JOB_STARVING)

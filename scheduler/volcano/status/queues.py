@@ -11,6 +11,7 @@ from scheduler.api.volcano import ROOT_QUEUE
 from scheduler.client.workqueue import WorkQueue
 from scheduler.volcano.kinds import QUEUES
 from scheduler.volcano.model.resource import Resource, scale_of
+from scheduler.volcano.model.result import INVALID_HIERARCHY
 from scheduler.volcano.status.manifests import DEFAULT_QUEUES, quantity_text
 from scheduler.volcano.status.patching import changed_fields, create_if_missing, patch_status
 
@@ -20,6 +21,7 @@ if TYPE_CHECKING:
     from scheduler.client.objectwriter import Manifest
     from scheduler.framework.handle import Handle
     from scheduler.volcano.model.result import QueueResult, SessionResult
+    from scheduler.volcano.status.events import Events
 
 
 class QueueStatuses:
@@ -28,13 +30,15 @@ class QueueStatuses:
     A queue that another scheduler uses is left to that scheduler, and so are its ancestors.
     """
 
-    def __init__(self, handle: Handle) -> None:
+    def __init__(self, handle: Handle, events: Events | None = None) -> None:
+        self._events = events
+        self._errors: dict[str, str] = {}
         self._handle = handle
         self._work = WorkQueue(handle.spawn)
         self._written: dict[str, dict[str, str]] = {}
 
     def publish(self, result: SessionResult) -> None:
-        """Queue the writes."""
+        """Queue the writes, and record an event for each queue that has left the hierarchy."""
         store, writer = self._handle.state.objects, self._handle.writer
         if not self._handle.watched(QUEUES).synced:
             return
@@ -42,6 +46,7 @@ class QueueStatuses:
             name = manifest["metadata"]["name"]
             if store.get(QUEUES.key, "", name) is None:
                 self._work.put(f"create Queue {name}", partial(create_if_missing, writer, QUEUES, manifest))
+        self._record_errors(result)
         before, self._written = self._written, {}
         shared = {name for queue in result.shared_queues for name in _path_to_root(result.queues, queue)}
         for name, total in allocated_with_children(result.queues).items():
@@ -52,6 +57,14 @@ class QueueStatuses:
                 changes = partial(_changes, allocated)
                 write = partial(patch_status, writer, QUEUES, manifest_of(stored), changes, subresource=True)
                 self._work.put(f"write the status of Queue {name}", write, urgent=False)
+
+    def _record_errors(self, result: SessionResult) -> None:
+        before, self._errors = self._errors, {}
+        for name, queue in result.queues.items():
+            uid = queue.queue.metadata.uid
+            self._errors[uid] = queue.error
+            if self._events is not None and queue.error not in ("", before.get(uid)):
+                self._events.record(QUEUES.reference("", name, uid), "Warning", INVALID_HIERARCHY, queue.error)
 
 
 def allocated_with_children(queues: Mapping[str, QueueResult]) -> dict[str, Resource]:

@@ -19,7 +19,7 @@ class StatusReporter:
 
     def __init__(self, handle: Handle, name: str) -> None:
         events = Events(handle, name)
-        self._parts = GroupStatuses(handle, events), QueueStatuses(handle), PodStatuses(handle, events)
+        self._parts = GroupStatuses(handle, events), QueueStatuses(handle, events), PodStatuses(handle, events)
 
     def publish(self, result: SessionResult) -> None:
         """Start the writes for a session's result, without waiting."""

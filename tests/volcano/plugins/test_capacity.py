@@ -77,19 +77,28 @@ def test_reclaiming_spares_guarantees_and_unrelated_resources():
     assert s.open("capacity").reclaimable(task, tasks + unrelated) == tasks[2:]
 
 
-@pytest.mark.parametrize(
-    ("change", "message"),
-    [
-        (lambda s: s.queues.pop("root"), 'queue "root" does not exist'),
-        (lambda s: s.queue("c", parent="gone"), 'the parent "gone" of queue "c" does not exist'),
-        (lambda s: s.queue("b", parent="b1"), 'the parents of queue "b" form a cycle'),
-        (lambda s: s.job("b"), 'is in queue "b", which is not a leaf'),
-    ],
-)
-def test_an_invalid_hierarchy_holds_every_queue_and_says_why(change, message):
+def test_without_a_root_every_queue_is_held():
     s = teams()
     tasks, task = s.bound(s.job("a2"), 1), s.task(s.job("a1"))
-    change(s)
+    del s.queues["root"]
     plugin = hierarchical(s)
-    assert message in plugin.check_allocatable(s.queues["a1"], task).message
+    assert 'queue "root" does not exist' in plugin.check_allocatable(s.queues["a1"], task).message
     assert plugin.reclaimable(task, tasks) == []
+
+
+@pytest.mark.parametrize(
+    ("parent", "queue", "message"),
+    [
+        ("gone", "b1", 'the parent "gone" of queue "b" does not exist'),
+        ("b2", "b1", 'the parents of queue "b" form a cycle'),
+        ("root", "b", 'queue "b" is not a leaf'),
+    ],
+)
+def test_a_misplaced_queue_is_held_and_loses_only_what_it_borrowed(parent, queue, message):
+    s = teams()
+    s.queue("b", parent=parent, deserved=cpu(1))
+    tasks, task = s.bound(job := s.job(queue), 3), s.task(s.job("a1"))
+    plugin = hierarchical(s)
+    assert message in plugin.check_valid(job).message
+    assert plugin.check_allocatable(s.queues["a1"], task) is None
+    assert len(plugin.reclaimable(task, tasks)) == 2

@@ -48,3 +48,13 @@ async def test_a_queue_that_another_scheduler_uses_keeps_its_total():
     await cluster.publish(queues=queues(cluster, root={}, default={}, ours={"cpu": "1"}), shared_queues={"default"})
     assert cluster.status(QUEUES, "root") == cluster.status(QUEUES, "default") == theirs
     assert cluster.status(QUEUES, "ours")["allocated"]["cpu"] == "1"
+
+
+async def test_a_detached_queue_gets_one_event_for_each_cause():
+    cluster = StatusCluster()
+    for error in ("cycle", "cycle", "", "no parent"):
+        await cluster.publish(
+            queues={"default": QueueResult(QUEUES.read(cluster.stored(QUEUES, "default")), error=error)}
+        )
+    assert cluster.events("Queue") == [("InvalidHierarchy", "cycle"), ("InvalidHierarchy", "no parent")]
+    assert not any(event.series for event in cluster.memory.events)
