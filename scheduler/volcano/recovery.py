@@ -51,12 +51,18 @@ class Recovery:
             if now < until and key in jobs and self._is_incomplete(jobs[key])
         }
 
+    def contenders(self) -> set[str]:
+        """Return the incomplete gangs, and the jobs that have evicted pods and must not lose the room to them."""
+        pending = (task for task in self._cache.tasks.values() if task.status is TaskStatus.PENDING)
+        return {*self.gangs, *(task.job for task in pending if task.pod.nominated_node_name)}
+
     @contextmanager
     def without_new_work(self) -> Iterator[None]:
         """Hide the pending tasks of other jobs, whose demand would reduce the share that the gangs started with."""
+        contenders = self.contenders()
         with ExitStack() as undo:
             for key, job in self._cache.jobs.items():
-                if key not in self.gangs:
+                if key not in contenders:
                     for task in list(job.with_status(TaskStatus.PENDING)):
                         if not self._state.is_assumed(task.uid):
                             undo.callback(job.move, task, task.status, task.node)
@@ -64,5 +70,7 @@ class Recovery:
             yield
 
     def _is_incomplete(self, job: Job) -> bool:
+        if any(task.pod.preempted for task in job.with_status(TaskStatus.RELEASING)):
+            return False  # Its replacements would take the room that the eviction frees.
         unconfirmed = not job.is_ready() and any(map(self._state.is_assumed, job.tasks))
         return self._cache.is_ours(job) and (unconfirmed or job.is_partly_bound())

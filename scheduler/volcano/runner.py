@@ -212,8 +212,9 @@ class VolcanoRunner:
         """Run a session for the partly bound gangs alone, so that Volcano's order cannot put new work first."""
         if not self._recovery.gangs:
             return SessionResult()
+        contenders = self._recovery.contenders()
         with self._recovery.without_new_work():
-            result = self._search(lambda job: job.key in self._recovery.gangs)
+            result = self._search(lambda job: job.key in contenders)
         if (plan := result.plan) is not None:  # Evictions need the true shares, so they are left to the full session.
             binding = [commit for commit in plan.commits if commit.of(OperationKind.ALLOCATE)]
             others = [op for commit in plan.commits if commit not in binding for op in commit.operations]

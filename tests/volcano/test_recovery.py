@@ -2,8 +2,10 @@
 
 import pytest
 
+from scheduler.client.kinds import PODS
+from scheduler.volcano.runner import VolcanoRunner
 from tests.builders import pod
-from tests.cycle.group.rig import GroupRig, member
+from tests.cycle.group.rig import CONF, GroupRig, member
 
 
 def half_bound_rig(**new):
@@ -40,3 +42,51 @@ async def test_an_incomplete_gang_gets_the_next_free_room():
 
 async def test_a_single_step_keeps_volcanos_order():
     assert list((await half_bound_rig().runner.step()).binds) == ["default/new0"]
+
+
+@pytest.mark.parametrize("action", ["preempt", "reclaim"])
+@pytest.mark.parametrize("victims_left", [False, True])
+async def test_a_restart_during_an_eviction_evicts_no_more_pods(action, victims_left):
+    rig = GroupRig(4, conf=CONF.replace("backfill", action))
+    rig.add_queue("other")
+    rig.add_gang("low", 4)
+    rig.put(*(member("low", index).on("n0").set("status.phase", "Running") for index in range(4)))
+    rig.add_gang("g", 2, priorityClassName="high", queue="other" if action == "reclaim" else "default")
+    await rig.turn()
+    victims = [int(name[-1]) for name in rig.writer.deleted]
+    assert len(victims) == 2
+    rig.put(*(evicted("low", index) for index in victims), member("low", 4), member("low", 5))
+    rig.put(*(member("g", index).set("status.nominatedNodeName", "n0") for index in range(2)))
+    if not victims_left:
+        restart(rig)
+        await rig.turn()
+    for index in victims:
+        rig.delete(member("low", index))
+    if victims_left:
+        restart(rig)
+    await rig.turn()
+    assert ({"g0", "g1"} <= rig.bound(), len(rig.writer.deleted)) == (True, 2)
+
+
+async def test_a_gang_that_is_being_evicted_has_no_precedence():
+    rig = GroupRig(2)
+    rig.add_gang("low", 2)
+    rig.put(member("low", 0).on("n0"), evicted("low", 1), member("low", 2))
+    rig.add_gang("g", 1, priorityClassName="high")
+    await rig.turn()
+    rig.delete(member("low", 1))
+    await rig.turn()
+    assert rig.bound() == {"low0", "g0"}
+
+
+def evicted(group, index):
+    condition = {"type": "DisruptionTarget", "status": "True", "reason": "PreemptionByScheduler"}
+    leaving = member(group, index).on("n0").set("metadata.deletionTimestamp", "2026-01-01T00:00:00Z")
+    return leaving.set("status", {"phase": "Running", "conditions": [condition]})
+
+
+def restart(rig):
+    """Replace the runner by one that knows only the cluster's objects."""
+    rig.runner = rig.scheduler.groups = VolcanoRunner(rig.scheduler, rig.runner.conf, "volcano", rig.clock)
+    for one in rig.cluster.list(PODS):
+        rig.runner.set_pod(one, rig.state.info(one))
