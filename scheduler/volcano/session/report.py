@@ -63,6 +63,8 @@ def job_result(session: Session, job: Job) -> JobResult:
     else:
         condition = _gang_condition(job, unready, summary) if session.conf.plugin("gang") else None
         phase = _phase(job, unschedulable=condition not in (None, _READY))
+        if job.ready_count < max(job.min_member, 1) and any(hold.reason == INVALID_HIERARCHY for hold in holds):
+            condition = _unschedulable(INVALID_HIERARCHY, error)
     allocated, pending = job.allocated, job.pending_request
     if job.count(TaskStatus.ALLOCATED, TaskStatus.PIPELINED):
         allocated -= Resource.total(task.request for task in job.with_status(TaskStatus.ALLOCATED))
