@@ -13,6 +13,7 @@ from scheduler.app.debugger import debugger_of
 from scheduler.app.explain_backend import LiveDecisions
 from scheduler.app.fence import FencedDispatcher
 from scheduler.app.leadership import Leadership
+from scheduler.app.neighbors import share_nodes
 from scheduler.app.operators import Operators
 from scheduler.app.pacing import Pacer
 from scheduler.app.periodic import freeze_heap, start_periodic_tasks
@@ -117,6 +118,8 @@ class SchedulerService:
             scheduler.paused = lambda: informers.stale_reason() is not None
             self._polls = start_polls(scheduler, transport.objects, self._supervisor)
             self._handlers = connect(scheduler, informers)
+            writer.bind_obstacle = scheduler.binding_cycle.check.before_request
+            share_nodes(scheduler, self._handlers, informers.informer(kinds.PODS), self._settings.yield_timeout)
             resources = PodResources(scheduler)
             informers.informer(kinds.PODS).add_handler(scheduler.lock.deferring(resources.pod))
             self._debugger = lambda: debugger_of(scheduler, informers, resources)

@@ -187,14 +187,18 @@ def connect(scheduler: Scheduler, source: Source, handlers: EventHandlers | None
     """
     handlers = handlers or EventHandlers(scheduler, scheduler.profiles)
     deferring = scheduler.lock.deferring
-    source.informer(kinds.NODES, keep=KeepPolicy.INDEX).add_handler(deferring(handlers.node))
+    check = scheduler.binding_cycle.check  # Its handlers come first, and are never deferred.
+    nodes = source.informer(kinds.NODES, keep=KeepPolicy.INDEX)
+    nodes.add_handler(check.node_event)
+    nodes.add_handler(deferring(handlers.node))
     source.informer(kinds.NAMESPACES, keep=KeepPolicy.INDEX).add_handler(deferring(handlers.namespace))
     Watches(scheduler, source, handlers).start()
     # Pods come last, so that a source that delivers lists in order delivers the nodes before the first pod.
     has_gangs = scheduler.groups is not None or scheduler.pod_groups is not None
     selection = None if has_gangs else kinds.UNFINISHED_PODS  # Finished members count in a gang.
     pods = source.informer(kinds.PODS, selection=selection, keep=KeepPolicy.INDEX)
-    if scheduler.handle is not None:  # first, so that a new pod is queued as a member of its group
+    pods.add_handler(check.pod_event)
+    if scheduler.handle is not None:  # next, so that a new pod is queued as a member of its group
         pods.add_handler(deferring(scheduler.handle.pod_index.on_pod))
     pods.add_handler(deferring(handlers.pod))
     for extender in scheduler.extenders:

@@ -11,7 +11,7 @@ from scheduler.config.bursts import EVENT_DELAY, INTERVAL
 from scheduler.config.load import load_config
 from scheduler.config.options import apply_flags
 from scheduler.config.recording import BYTES, RECORDS
-from scheduler.config.timeouts import RECONCILE_PERIOD, STALL_TIMEOUT
+from scheduler.config.timeouts import RECONCILE_PERIOD, STALL_TIMEOUT, YIELD_TIMEOUT
 
 if TYPE_CHECKING:
     import argparse
@@ -39,6 +39,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     - `reconcile_period`: the seconds between comparisons of the cache with the API server, or 0 for none.
     - `volcano`: the Volcano profile, if enabled.
     - `context`: the kubeconfig context, or "" for the current one.
+    - `yield_timeout`: the seconds that a pod may wait for other schedulers before its bind, or 0 for none.
     """
 
     config: KubeSchedulerConfiguration
@@ -60,6 +61,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     reconcile_period: float = RECONCILE_PERIOD
     volcano: VolcanoSettings | None = None
     context: str = ""
+    yield_timeout: float = YIELD_TIMEOUT
 
 
 def read_settings(

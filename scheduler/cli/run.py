@@ -14,7 +14,7 @@ from scheduler.config.bursts import BUSY, EVENT_DELAY, INTERVAL, LONGEST, ROUND
 from scheduler.config.features import parse_bool
 from scheduler.config.flags import add_scheduler_flags, go_bool, ineffective, seconds
 from scheduler.config.recording import BYTES, RECORDS
-from scheduler.config.timeouts import RECONCILE_PERIOD, STALL_TIMEOUT
+from scheduler.config.timeouts import RECONCILE_PERIOD, STALL_TIMEOUT, YIELD_TIMEOUT
 from scheduler.config.volcano.flags import add_volcano_flags
 
 if TYPE_CHECKING:
@@ -122,6 +122,14 @@ def add_parser(subparsers: SubParsers) -> None:
         f"(default {STALL_TIMEOUT:g}s)",
     )
     own.add_argument(
+        "--yield-timeout",
+        type=_delay,
+        default=YIELD_TIMEOUT,
+        metavar="VALUE",
+        help="how long a bind may wait for another scheduler's pending pods that could take the same last room or the "
+        f"same devices; 0 disables yielding (default {YIELD_TIMEOUT:g}s)",
+    )
+    own.add_argument(
         "--cache-reconcile-period",
         type=_delay,
         default=RECONCILE_PERIOD,
@@ -212,6 +220,7 @@ def _settings(namespace: argparse.Namespace) -> Settings:
         annotate=namespace.annotate_decisions,
         grace=namespace.shutdown_grace_period,
         stall_timeout=namespace.stall_timeout,
+        yield_timeout=namespace.yield_timeout,
         reconcile_period=namespace.cache_reconcile_period,
         burst_interval=namespace.burst_interval,
         burst_event_delay=namespace.burst_event_delay,

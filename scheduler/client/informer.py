@@ -64,6 +64,11 @@ class Informer(Generic[T]):
         """Whether the initial list has been delivered completely."""
         return self._synced
 
+    @property
+    def is_listing(self) -> bool:
+        """Whether a list is being delivered. Until it ends, the cache may have objects that no longer exist."""
+        return self._unseen is not None or not self._synced
+
     def __len__(self) -> int:
         """Return the number of objects."""
         return len(self._versions)

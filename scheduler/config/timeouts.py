@@ -8,3 +8,5 @@ STALL_TIMEOUT: Final = 120.0
 """Seconds after which an unfinished attempt or a blocked event loop counts as stuck."""
 RECONCILE_PERIOD: Final = 300.0
 """Seconds between two comparisons of the cache with the API server."""
+YIELD_TIMEOUT: Final = 10.0
+"""Seconds that a pod waits in total for other schedulers' pods that could take its room."""

@@ -12,15 +12,15 @@ from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
-from scheduler.client.extender.interface import ExtenderError
 from scheduler.concurrency.state_lock import StateLock
 from scheduler.cycle import outcome
+from scheduler.cycle.attempt import Attempt as Attempt
+from scheduler.cycle.bind_check import BindCheck
 from scheduler.cycle.binding_progress import PreBinding, Progress
+from scheduler.cycle.binding_steps import bind_with_extenders, wait_on_permit
 from scheduler.cycle.cluster_events import ASSIGNED_POD_DELETE
 from scheduler.cycle.deferred import DeferredBatch
 from scheduler.cycle.recheck import recheck
-from scheduler.framework.extenders import EXTENDER
-from scheduler.framework.plugin_metrics import BIND
 from scheduler.framework.runtime.binding import (
     PreFlight,
     begin_bind,
@@ -31,22 +31,18 @@ from scheduler.framework.runtime.binding import (
     skip_pre_bind,
 )
 from scheduler.framework.runtime.reserve_permit import run_permit, run_reserve, run_unreserve
-from scheduler.framework.status import SKIP, Code, error
-from scheduler.framework.trace import WAIT_ON_PERMIT
-from scheduler.framework.waiting import KEEP_NODE, WaitingPod
+from scheduler.framework.status import SKIP, Code
+from scheduler.framework.waiting import GANG, KEEP_NODE, WaitingPod
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Sequence
+    from collections.abc import Callable, Coroutine
 
-    from scheduler.cache.pods import PodInfo
     from scheduler.cache.state import ClusterState
     from scheduler.client.interface import Writer
     from scheduler.cycle.failure import FailureHandler
     from scheduler.framework.cycle import Cycle
-    from scheduler.framework.interface import BindPlugin, PreBindPlugin
+    from scheduler.framework.interface import PreBindPlugin
     from scheduler.framework.runtime.profile import Profile
-    from scheduler.framework.status import Status
-    from scheduler.framework.trace import Trace
     from scheduler.framework.waiting import WaitingPods
     from scheduler.metrics.scheduler_metrics import SchedulerMetrics
     from scheduler.queue.entry import QueuedPod
@@ -54,19 +50,6 @@ if TYPE_CHECKING:
 
 
 log = logging.getLogger(__name__)
-
-
-class Attempt(msgspec.Struct, frozen=True):
-    """A pod assumed on a node. `placed` is its record in the cluster state; `start` is when the attempt began."""
-
-    profile: Profile
-    cycle: Cycle
-    entry: QueuedPod
-    placed: PodInfo
-    node: str
-    start: float
-    on_result: Callable[[Attempt, outcome.Failure | None], None] | None = None
-    """If set, receives the result of the binding cycle, and is responsible for the rollback after a failure."""
 
 
 BIND_NOW: Final = PreFlight(SKIP, [])
@@ -96,6 +79,7 @@ class BindingCycle:
     ) -> None:
         self._bind_clears_nomination = bind_clears_nomination
         self._lock = lock or StateLock()
+        self.check = BindCheck(state, self._lock, metrics)
         self._state = state
         self._queue = queue
         self._waiting = waiting
@@ -112,7 +96,7 @@ class BindingCycle:
         self._pre_binding: dict[str, PreBinding] = {}
 
     def cancel_pre_bind(self, uid: str, message: str) -> bool:
-        """Cancel a pod's PreBind plugins. Return False if the pod is not in PreBind."""
+        """Cancel a pod's PreBind plugins, or its wait in the bind check. Return False if it is in neither."""
         found = self._pre_binding.get(uid)
         return found is not None and found.cancel(message)
 
@@ -133,6 +117,7 @@ class BindingCycle:
             placed = self._state.assume(entry.pod, node)
         except ValueError as exc:
             return outcome.error(str(exc))
+        nominated = self._state.nominations.node_of(placed.uid) == node
         self._state.nominations.remove(placed.uid)
         waits: dict[str, float] = {}
         rejection = run_reserve(profile.reserve, cycle, node)
@@ -143,7 +128,9 @@ class BindingCycle:
             return outcome.of_status(rejection)
         if waits:
             self._waiting.add(WaitingPod(placed, waits))
-        return Attempt(profile, cycle, entry, placed, node, start)
+        attempt = Attempt(profile, cycle, entry, placed, node, start)
+        self.check.binds.add(attempt, nominated=nominated, gang=cycle.data.get(GANG))
+        return attempt
 
     def confirm(self, attempt: Attempt) -> bool:
         """Return whether the pod still fits on its node. If not, roll the attempt back and requeue the pod."""
@@ -196,7 +183,8 @@ class BindingCycle:
         profile, cycle, node = attempt.profile, attempt.cycle, attempt.node
         self._queue.done(attempt.placed.uid)
         skip_pre_bind(cycle)
-        if not begin_bind(profile.bind, cycle, node, lambda bound: self._responses.add((attempt, bound))):
+        clear = self.check.is_clear(attempt)
+        if not (clear and begin_bind(profile.bind, cycle, node, lambda bound: self._responses.add((attempt, bound)))):
             self._run_in_task(attempt, BIND_NOW)
 
     def _on_response(self, response: tuple[Attempt, bool]) -> None:
@@ -250,6 +238,7 @@ class BindingCycle:
 
     def unreserve(self, profile: Profile, cycle: Cycle, uid: str, node: str) -> bool:
         """Run Unreserve and forget the pod. Return whether it was still assumed."""
+        self.check.binds.remove(uid)
         run_unreserve(profile.reserve, cycle, node)
         return self._state.forget(uid) is not None
 
@@ -262,10 +251,16 @@ class BindingCycle:
             if failure is not None:
                 return failure
         profile, cycle, node = attempt.profile, attempt.cycle, attempt.node
-        progress.binding = True
-        status = await (self._bind if cycle.extenders else run_bind)(profile.bind, cycle, node)
-        if status is not None:
-            return outcome.of_binding(status)
+        while True:
+            if not self.check.may_send(attempt) and (failure := await self._pre_bind(attempt, [])) is not None:
+                return failure
+            progress.binding = True
+            status = await (bind_with_extenders if cycle.extenders else run_bind)(profile.bind, cycle, node)
+            if status is None:
+                break
+            if not self.check.was_refused(attempt):
+                return outcome.of_binding(status)
+            progress.binding = False
         progress.bound = True
         self._succeeded(attempt)
         return None
@@ -286,63 +281,41 @@ class BindingCycle:
         else:
             active = [[plugin] for plugin in attempt.profile.pre_bind]
         if waiting is not None:
-            rejection = await self._wait(waiting, cycle.trace)
+            rejection = await wait_on_permit(waiting, self._waiting, self._metrics, cycle.trace)
             if rejection is not None:
                 return outcome.of_status(rejection)
         # The pod can no longer become unschedulable, so the queue can stop recording events for it.
         self._queue.done(placed.uid)
         if not active:
             skip_pre_bind(cycle)
-            return None
-        status = await self._pre_bind(attempt, active)
-        return None if status is None else outcome.of_binding(status)
+        return await self._pre_bind(attempt, active) if active or not self.check.is_clear(attempt) else None
 
-    async def _pre_bind(self, attempt: Attempt, active: list[list[PreBindPlugin]]) -> Status | None:
-        cycle, node, uid = attempt.cycle, attempt.node, attempt.placed.uid
-        work = asyncio.get_running_loop().create_task(run_pre_bind(active, cycle, node))
+    async def _pre_bind(self, attempt: Attempt, active: list[list[PreBindPlugin]]) -> outcome.Failure | None:
+        """Pass the bind check, and run PreBind. A preemptor can cancel both."""
+        uid = attempt.placed.uid
+
+        async def steps() -> outcome.Failure | None:
+            if (failure := await self.check.wait(attempt)) is not None or not active:
+                return failure
+            self.check.binds.preparing(uid)
+            status = await run_pre_bind(active, attempt.cycle, attempt.node)
+            return None if status is None else outcome.of_binding(status)
+
+        work = asyncio.get_running_loop().create_task(steps())
         found = self._pre_binding[uid] = PreBinding(work)
         try:
-            status = await work
+            failure = await work
         except asyncio.CancelledError:
             if not found.message:
                 raise
-            status = None
+            failure = None
         finally:
             del self._pre_binding[uid]
-        return status or (error(found.message) if found.message else None)
-
-    async def _bind(self, plugins: Sequence[BindPlugin], cycle: Cycle, node: str) -> Status | None:
-        """Bind through an extender if one handles the pod, otherwise through the Bind plugins."""
-        start = time.perf_counter()
-        failure: str | None = None
-        binder = EXTENDER
-        try:
-            binder = await cycle.extenders.bind(node)
-            if not binder:
-                return await run_bind(plugins, cycle, node)
-        except ExtenderError as exc:
-            failure = str(exc)
-        if cycle.trace is not None:
-            code = Code.SUCCESS if failure is None else Code.ERROR
-            cycle.trace.step(BIND, time.perf_counter() - start, code, binder, failure or "")
-        return None if failure is None else error(failure)
-
-    async def _wait(self, waiting: WaitingPod, trace: Trace | None) -> Status | None:
-        start = time.perf_counter()
-        try:
-            status = await waiting.wait()
-        finally:
-            self._waiting.remove(waiting.pod.uid)
-        code = Code.SUCCESS if status is None else status.code
-        seconds = time.perf_counter() - start
-        self._metrics.permit_wait_duration.labels(str(code)).observe(seconds)
-        if trace is not None:
-            plugin, message = ("", "") if status is None else (status.plugin, status.message)
-            trace.step(WAIT_ON_PERMIT, seconds, code, plugin, message)
-        return status
+        return failure or (outcome.error(found.message) if found.message else None)
 
     def _succeeded(self, attempt: Attempt) -> None:
         profile, placed, entry = attempt.profile, attempt.placed, attempt.entry
+        self.check.binds.remove(placed.uid, bound=True)
         if attempt.on_result is not None:
             attempt.on_result(attempt, None)
         self._failures.record(
@@ -370,7 +343,7 @@ class BindingCycle:
             return
         placed = attempt.placed
         freed = self.unreserve(attempt.profile, attempt.cycle, placed.uid, attempt.node)
-        if KEEP_NODE in attempt.cycle.data:
+        if KEEP_NODE in attempt.cycle.data and not failure.room_lost:
             failure = msgspec.structs.replace(failure, nominated_node=attempt.node)
 
         def notify_queue() -> None:
@@ -384,5 +357,7 @@ class BindingCycle:
         self._failures.handle(attempt.profile, attempt.entry, failure, attempt.start, nominated_to=nominated_to)
         if failure.rejected:
             notify_queue()
+        if failure.room_lost and not placed.group and GANG not in attempt.cycle.data:
+            self._queue.activate([attempt.entry.name])  # It is not the pod's fault, and another node may have room.
         if attempt.cycle.trace is not None:
             attempt.cycle.trace.end((failure.rejected, failure.message))

@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     import asyncio
-
-    from scheduler.framework.status import Status
 
 
 class Progress:
@@ -26,7 +24,7 @@ class PreBinding:
 
     __slots__ = ("_work", "message")
 
-    def __init__(self, work: asyncio.Task[Status | None]) -> None:
+    def __init__(self, work: asyncio.Task[Any]) -> None:
         self._work = work
         self.message = ""
 

@@ -24,7 +24,7 @@ from scheduler.cycle.isolation import ObjectErrors, node_placeholder, pod_placeh
 from scheduler.framework.events import ActionType, ClusterEvent, EventResource
 
 if TYPE_CHECKING:
-    from collections.abc import Collection
+    from collections.abc import Callable, Collection
 
     from scheduler.api.objects import Namespace, Node, Pod
     from scheduler.cache.pods import PodInfo
@@ -47,6 +47,8 @@ class EventHandlers:
         self._queue = scheduler.queue
         self._responsible = frozenset(responsible)
         self._handling: dict[str, HistogramSeries] = {}
+        self.on_bound: Callable[[PodInfo], None] | None = None
+        """Called with each pod that is new on its node, or no longer only assumed there."""
         self.errors = ObjectErrors(scheduler)
         self._queue.plugin_errors.on_error = self.errors.plugin_failed
 
@@ -148,6 +150,8 @@ class EventHandlers:
         old = self._state.set_pod(pod)
         if old is None or was_assumed:
             self._queue.move_all(ASSIGNED_POD_ADD, None, pod)
+            if self.on_bound is not None:
+                self.on_bound(pod)
             self._observe_duration(ASSIGNED_POD_ADD, start)
         else:
             for event in pod_events(old, pod, target=False):

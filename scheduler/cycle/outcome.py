@@ -22,6 +22,7 @@ class Failure(msgspec.Struct, frozen=True):
     - `reason`, `message`: the fields of the PodScheduled condition.
     - `unschedulable_plugins`, `pending_plugins`: the plugins whose hints requeue the pod; empty after an error.
     - `nominated_node`: the node to nominate, "" to clear the nomination, or None to leave it unchanged.
+    - `room_lost`: whether the bind check stopped the pod, so that its node is not worth keeping for a retry.
     """
 
     reason: str
@@ -29,6 +30,7 @@ class Failure(msgspec.Struct, frozen=True):
     unschedulable_plugins: frozenset[str] = frozenset()
     pending_plugins: frozenset[str] = frozenset()
     nominated_node: str | None = ""
+    room_lost: bool = False
 
     @property
     def rejected(self) -> bool:

@@ -1,23 +1,34 @@
-"""Checks a chosen node again after the cluster changed during a suspended attempt."""
+"""Checks a chosen node again after the cluster changed, during a suspended attempt or before the bind."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, cast
 
 import numpy as np
 
 from scheduler.cache.nodes import NodeView
+from scheduler.devices.conflicts import find_conflict
+from scheduler.devices.state import devices_of
 from scheduler.framework.cycle import Cycle
 from scheduler.framework.interface import PreFilterPlugin, ReservePlugin
+from scheduler.framework.names import DYNAMIC_RESOURCES, POD_TOPOLOGY_SPREAD
 from scheduler.framework.status import Code, Status
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping
+
+    from scheduler.api.devices import AllocationResult
     from scheduler.framework.interface import FilterPlugin
     from scheduler.framework.runtime.profile import Profile
+    from scheduler.plugins.dynamic_resources import DynamicResources
 
 
-def recheck(profile: Profile, decided: Cycle) -> str:
-    """Return why the assumed pod no longer fits on its node, or "" if it still does."""
+def recheck(profile: Profile, decided: Cycle, *, before_bind: bool = False, without: Iterable[str] = ()) -> str:
+    """Return why the assumed pod no longer fits on its node, or "" if it still does.
+
+    `without` are the UIDs of assumed pods that will not be bound. `before_bind` leaves out the out-of-tree filters,
+    which may suspend, and topology spread, whose verdict stands although later pods have changed the counts.
+    """
     state = decided.state
     placed = state.assumed.get(decided.pod.uid)
     if placed is None:
@@ -26,12 +37,31 @@ def recheck(profile: Profile, decided: Cycle) -> str:
     if row is None:
         return "it was deleted"
     with state.what_if() as trial:
-        trial.remove(placed)
+        for pod in (placed, *filter(None, map(state.assumed.get, without))):
+            trial.remove(pod)
         cycle = Cycle(decided.pod, state, profile.name)
         node = NodeView(state.nodes, np.array([row], np.intp))
         for plugin in profile.filter:
+            if before_bind and (plugin.out_of_tree or plugin.name == POD_TOPOLOGY_SPREAD):
+                continue
             if _is_rechecked(plugin) and (status := _rejection(plugin, cycle, node)) is not None:
                 return status.message
+    return ""
+
+
+def planned_devices(profile: Profile, decided: Cycle) -> Mapping[str, AllocationResult]:
+    """Return the new allocations of a reserved pod, by claim name."""
+    if decided.data.get(DYNAMIC_RESOURCES) is None:
+        return {}
+    return cast("DynamicResources", profile.plugins[DYNAMIC_RESOURCES]).planned(decided)
+
+
+def lost_devices(profile: Profile, decided: Cycle) -> str:
+    """Return which of a reserved pod's new devices another claim has got, or "" if none."""
+    for name, allocation in planned_devices(profile, decided).items():
+        namespace = decided.pod.namespace
+        if conflict := find_conflict(devices_of(decided.state), (namespace, name), allocation):
+            return f"claim {namespace}/{name} lost a race with another claim: {conflict.message}"
     return ""
 
 

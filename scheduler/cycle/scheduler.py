@@ -180,6 +180,7 @@ class Scheduler:
     def stop(self) -> None:
         """Take no more pods and abandon a suspended attempt. Binding cycles that have begun continue."""
         self._stopping = True
+        self.binding_cycle.check.stop()
         if self._running is not None:
             self._running.cancel()
 

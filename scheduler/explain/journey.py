@@ -44,6 +44,11 @@ def describe_state(view: PodView, now: str) -> str:
         return f"{view.pod} is on {view.node}"
     if view.state != "Pending":
         return f"{view.pod}: unknown to this scheduler"
+    if view.yields_to:
+        return (
+            f"{view.pod} is pending and yielding: it is bound to {view.node} once {view.yields_to} has decided about "
+            "its pods that could take the same room or devices, or after --yield-timeout"
+        )
     text = f"{view.pod} is pending and {_STATES.get(view.queue, 'waiting')}"
     if view.added:
         text += f", for {age(view.added, now)}"

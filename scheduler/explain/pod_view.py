@@ -84,6 +84,7 @@ def _known(view: PodView, scheduler: Scheduler, pod: PodInfo, entry: QueuedPod |
         added=format_time(entry.added) if entry is not None else "",
         attempts=entry.attempts if entry is not None else latest.summary.attempt if latest is not None else 0,
         waits_for=waits_for,
+        yields_to=scheduler.binding_cycle.check.rival_of(pod.uid),
         next_try=format_time(tried) if tried is not None else "",
         history=view.history,
         latest=latest,

@@ -14,6 +14,8 @@ if TYPE_CHECKING:
     from scheduler.framework.status import Status
 
 WAIT_ON_PERMIT = "WaitOnPermit"
+YIELD = "Yield"
+"""The step in which a pod waits for another scheduler, whose name takes the place of the plugin's."""
 
 
 StepKey: TypeAlias = tuple[str, str, Code, str]

@@ -9,7 +9,7 @@ from scheduler.config.duration import Duration
 from scheduler.framework.status import Status, error, unschedulable
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping
+    from collections.abc import Hashable, Iterator, Mapping
 
     from scheduler.cache.pods import PodInfo
     from scheduler.framework.cycle import Cycle
@@ -19,6 +19,13 @@ LONGEST_WAIT: Final = 15 * 60.0
 
 KEEP_NODE: Final = "berth.dev/keep-node"
 """The key in `Cycle.data` that `keep_node` sets."""
+GANG: Final = "berth.dev/gang"
+"""The key in `Cycle.data` that `join_gang` sets."""
+
+
+def join_gang(cycle: Cycle, gang: Hashable) -> None:
+    """From Permit, name the pod's gang. If a member loses its node before the first bind, all are rejected."""
+    cycle.data[GANG] = gang
 
 
 def keep_node(cycle: Cycle) -> None:

@@ -35,5 +35,5 @@ class PodGroupBinding(GangBinding):
     def _on_result(self, group: str, attempt: Attempt, failure: Failure | None) -> None:
         del group
         if failure is not None:
-            held = attempt.node if attempt.entry.errors < _HELD_FAILURES else ""
+            held = attempt.node if attempt.entry.errors < _HELD_FAILURES and not failure.room_lost else ""
             self.roll_back([attempt], replace(failure, nominated_node=held))

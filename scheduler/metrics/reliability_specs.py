@@ -55,3 +55,19 @@ PREEMPTION_BACKOFFS = Spec(
     "ALPHA",
     "Number of times preemption was postponed because the pod's earlier preemptions did not get it a node.",
 )
+BINDS_ABORTED = Spec(
+    "berth_binds_aborted_total",
+    "ALPHA",
+    "Number of binds that were not sent because the pod or a member of its gang had lost its node or devices.",
+)
+YIELDS = Spec(
+    "berth_yields_total",
+    "ALPHA",
+    "Number of times a bind waited for another scheduler's pods, by result: kept or lost the room, or timeout.",
+    labels=("result",),
+)
+NODE_OVERCOMMITS = Spec(
+    "berth_node_overcommits_total",
+    "ALPHA",
+    "Number of binds seen, by any scheduler, that exceeded the resources or ports of a node with one of Berth's pods.",
+)

@@ -203,6 +203,9 @@ class SchedulerMetrics:
         self.cache_staleness = self._gauge(reliability_specs.CACHE_STALENESS)
         self.cache_repairs = self._counter(reliability_specs.CACHE_REPAIRS)
         self.writes_fenced = self._counter(reliability_specs.WRITES_FENCED)
+        self.binds_aborted = self._counter(reliability_specs.BINDS_ABORTED)
+        self.yields = self._counter(reliability_specs.YIELDS)
+        self.node_overcommits = self._counter(reliability_specs.NODE_OVERCOMMITS)
         self.device_conflicts = self._counter(reliability_specs.DEVICE_CONFLICTS)
         self.preemption_backoffs = self._counter(reliability_specs.PREEMPTION_BACKOFFS)
 

@@ -2,11 +2,12 @@
 
 from scheduler.framework.pod_index import GroupMember, PodIndex
 from scheduler.framework.timers import set_timer
-from scheduler.framework.waiting import keep_node
+from scheduler.framework.waiting import join_gang, keep_node
 
 __all__ = [
     "GroupMember",
     "PodIndex",
+    "join_gang",
     "keep_node",
     "set_timer",
 ]

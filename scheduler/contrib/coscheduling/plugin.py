@@ -10,7 +10,7 @@ from scheduler.contrib.coscheduling.args import CoschedulingArgs
 from scheduler.contrib.coscheduling.gangs import Gang, Gangs, group_of
 from scheduler.contrib.coscheduling.pod_group import POD_GROUPS, GroupKey, PodGroup
 from scheduler.contrib.coscheduling.resources import gap_message, resource_gap
-from scheduler.sdk.groups import keep_node, set_timer
+from scheduler.sdk.groups import join_gang, keep_node, set_timer
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -132,6 +132,7 @@ class Coscheduling(
         if (found := self._find(pod)) is None:
             return None if group_of(pod) is None else sdk.unschedulable("PodGroup not found"), 0.0
         key, group, gang = found
+        join_gang(cycle, key)
         gang.placed.discard(pod.uid)  # left from an earlier attempt if the profile does not enable Reserve
         others = gang.quorum(group.spec.min_member, pod.uid) - 1
         # The first test only saves checking each waiting member for each new one.

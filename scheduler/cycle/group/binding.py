@@ -44,7 +44,11 @@ class GangBinding(abc.ABC):
         on_result = partial(self._on_result, group)
         attempts = [replace(attempt, on_result=on_result) for attempt in reserved]
         flights = [self._cycle.pre_flight(attempt) for attempt in attempts]
-        if group not in self._preparing and all(flight is BIND_NOW for flight in flights):
+        check = self._cycle.check
+        for attempt in attempts:
+            check.binds.join(attempt.placed.uid, f"{attempt.profile.name}/{group}")
+        idle = group not in self._preparing and all(flight is BIND_NOW for flight in flights)
+        if idle and all(map(check.is_clear, attempts)):
             for attempt in attempts:
                 self._cycle.bind_now(attempt)
             return
@@ -101,6 +105,9 @@ class GangBinding(abc.ABC):
             for task in tasks:
                 task.cancel()
             await asyncio.gather(*tasks, return_exceptions=True)
+        for attempt in attempts:
+            if (failure := await self._cycle.check.wait(attempt)) is not None:
+                return failure
         return await self._scheduler.lock.between_attempts(self._check_members(attempts))
 
     async def _check_members(self, attempts: list[Attempt]) -> Failure | None:
@@ -137,9 +144,12 @@ class GroupBinding(GangBinding):
                 self._scheduler.failures.clear_nomination(attempt.placed)
 
     def _on_result(self, group: str, attempt: Attempt, failure: Failure | None) -> None:
-        if failure is not None:
-            self._retries.bind_failed(group, failure.message, partial(self.release, [attempt]))
-            self._report(attempt, failure)
+        if failure is None:
+            return
+        if failure.room_lost:
+            self.release([attempt])
+        self._retries.bind_failed(group, failure.message, partial(self.release, [] if failure.room_lost else [attempt]))
+        self._report(attempt, failure)
 
     def _report(self, attempt: Attempt, failure: Failure) -> None:
         log.error("Error binding pod %s; retrying: %s", attempt.placed.key, failure.message)

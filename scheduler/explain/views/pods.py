@@ -32,6 +32,7 @@ class PodView(View, frozen=True, kw_only=True):
     `state` is Scheduled, Pending or Unknown (nothing is known of it). `queue`: active, backoff, unschedulable, gated,
     inFlight, waitingOnPermit, binding, or "" for a pod that is placed. `waits_for`: the plugins whose events would wake
     it; `next_try` when it is tried again by itself, if ever. `pod_group` and `placement` are for the Volcano profile.
+    `yields_to` is the scheduler whose pending pods the bind waits for.
     """
 
     pod: str
@@ -51,6 +52,7 @@ class PodView(View, frozen=True, kw_only=True):
     decisions: tuple[Summary, ...] = ()
     pod_group: str = ""
     placement: GroupPlacement | None = None
+    yields_to: str = ""
 
 
 class PendingGroup(View, frozen=True, kw_only=True):

@@ -54,6 +54,7 @@ function about(pod) {
     ["Node", pod.node ? nodeLink(pod.node) : ""],
     ["Pod group", pod.podGroup ? groupLink(pod.podGroup) : ""],
     ["Queue", pod.queue],
+    ["Yielding to", pod.yieldsTo],
     ["Attempts", pod.attempts ? count(pod.attempts) : ""],
     ["Next retry", pod.nextTry ? due(pod.nextTry, at) : ""],
     ["Waiting on plugins", (pod.waitsFor ?? []).join(", ")],

@@ -1,0 +1,161 @@
+"""Decides whether another scheduler's pods could take the room, ports or devices that an assumed pod needs.
+
+The other scheduler's configuration is unknown, so this applies only the rules that every scheduler must follow:
+resources, taints, cordons and required node affinity. In doubt, the room counts as contested.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from typing import TYPE_CHECKING, Final
+
+import numpy as np
+
+from scheduler.api.node import Taint
+from scheduler.api.nodeaffinity import required_node_affinity
+from scheduler.api.tolerations import NO_SCHEDULE, find_untolerated
+from scheduler.cache.changes import Change
+from scheduler.cache.nodes import NodeView
+from scheduler.cache.ports import ANY_ADDRESS
+from scheduler.devices.classes import class_for, may_be_backed
+from scheduler.framework.vector.by_value import ByValue
+from scheduler.framework.vector.node_match import RequiredMatch
+
+if TYPE_CHECKING:
+    from collections.abc import Collection, Iterable
+
+    from scheduler.api.devices import AllocationResult
+    from scheduler.cache.nodes import NodeTable
+    from scheduler.cache.pods import PodInfo
+    from scheduler.cache.state import ClusterState
+    from scheduler.cycle.rivals.pending import Rivals
+    from scheduler.framework.vector.node_match import Mask
+
+_PODS: Final = "pods"
+_CORDON: Final = Taint(key="node.kubernetes.io/unschedulable", effect=NO_SCHEDULE)
+_ELIGIBILITY: Final = int(Change.NODE | Change.LABELS | Change.TAINTS)
+_FEW: Final = 4
+_CROWDING: Final = 2
+"""Of equivalent rivals, a node is assumed to attract `_CROWDING` times its share of the places, and at least `_FEW`."""
+_MOST_KINDS: Final = 64
+"""With more kinds of rivals than this, every node counts as contested, which bounds the cost of a check."""
+
+
+def contender(
+    state: ClusterState,
+    placed: PodInfo,
+    candidates: Iterable[Rivals],
+    *,
+    unbound: Collection[PodInfo],
+    allocations: Collection[AllocationResult] = (),
+) -> Rivals | None:
+    """Return rivals that could take what `placed` needs on its node, or None if there is enough for all.
+
+    `unbound` are the assumed pods on the node, which other schedulers cannot see. `allocations` are the devices chosen
+    for the pod and not written yet. Allocators take the first free device, so spare devices do not help.
+    """
+    nodes = state.nodes
+    row = nodes.rows.get(placed.node_name)
+    if row is None:
+        return None
+    hidden = sum((Counter(_demand(pod)) for pod in unbound), Counter[str]())
+    spare = {name: _free(nodes, name, row) for name in _demand(placed) if _offers(nodes, name, row)}
+    shares_devices = not all(map(_is_local, allocations))
+    for number, rivals in enumerate(candidates):
+        pod = rivals.pod
+        wants_devices = bool(allocations) and _needs_devices(state, pod)
+        if number >= _MOST_KINDS or (wants_devices and shares_devices):
+            return rivals
+        demand = _demand(pod)
+        places = _places(state, demand, row, hidden)
+        if places <= 0 or not _eligible(nodes, rivals)[row]:
+            continue
+        if wants_devices or ports_conflict(placed, pod):
+            return rivals
+        arriving = min(rivals.count, places)
+        if arriving > _FEW and any(arriving * demand.get(name, 0) > left for name, left in spare.items()):
+            arriving = min(arriving, max(_FEW, math.ceil(_CROWDING * rivals.count * _share(nodes, rivals, places))))
+        for name in spare.keys() & demand.keys():
+            spare[name] -= arriving * demand[name]
+            if spare[name] < 0:
+                return rivals
+    return None
+
+
+def _demand(pod: PodInfo) -> dict[str, int]:
+    return {_PODS: 1, **{name: amount for name, amount in pod.usage.requests.items() if amount > 0}}
+
+
+def _offers(nodes: NodeTable, name: str, row: int) -> bool:
+    return name == _PODS or nodes.allocatable.item(nodes.lookup(name), row) > 0
+
+
+def _free(nodes: NodeTable, name: str, row: int) -> int:
+    if name == _PODS:
+        return nodes.allowed_pods.item(row) - nodes.pod_count.item(row)
+    index = nodes.lookup(name)
+    return nodes.allocatable.item(index, row) - nodes.requested.item(index, row)
+
+
+def _places(state: ClusterState, demand: dict[str, int], row: int, hidden: Counter[str]) -> int:
+    """Return how many pods of this demand fit on a node, as another scheduler sees it."""
+    nodes = state.nodes
+    return min(
+        (_free(nodes, name, row) + hidden[name]) // amount
+        for name, amount in demand.items()
+        if _offers(nodes, name, row) or not _is_backed(state, name)
+    )
+
+
+def _share(nodes: NodeTable, rivals: Rivals, places: int) -> float:
+    """Return what fraction of the cluster's places for these rivals `places` are."""
+    if rivals.memo.get("places at") != nodes.log.end:
+        view = NodeView(nodes)
+        fitting = (view.allowed_pods - view.pod_count).astype(np.float64)
+        for name, amount in _demand(rivals.pod).items():
+            if name in nodes.resources:
+                free = view.allocatable(name) - view.requested(name).astype(np.float64)
+                fitting = np.minimum(fitting, np.floor(free / amount))
+        rivals.memo["places"] = float(fitting[_eligible(nodes, rivals) & (fitting > 0)].sum())
+        rivals.memo["places at"] = nodes.log.end
+    total: float = rivals.memo["places"]
+    return places / max(total, places)
+
+
+def _eligible(nodes: NodeTable, rivals: Rivals) -> Mask:
+    """Return a mask of the nodes whose labels, taints and cordon admit these rivals."""
+    version = nodes.log.end_of(_ELIGIBILITY)
+    if rivals.memo.get("eligible at") != version:
+        spec, view = rivals.pod.shape.pod.spec, NodeView(nodes)
+        mask = RequiredMatch(required_node_affinity(spec.node_selector, spec.affinity)).mask(view)
+        tolerated = ByValue(lambda taints: find_untolerated(taints, spec.tolerations) is None)
+        mask &= tolerated.gather(nodes.taints, view.rows)
+        if find_untolerated([_CORDON], spec.tolerations) is not None:
+            mask &= ~view.unschedulable
+        rivals.memo["eligible"], rivals.memo["eligible at"] = mask, version
+    eligible: Mask = rivals.memo["eligible"]
+    return eligible
+
+
+def ports_conflict(first: PodInfo, second: PodInfo) -> bool:
+    """Return whether two pods ask for the same host port."""
+    return any(
+        one[:2] == other[:2] and (one.address == other.address or ANY_ADDRESS in (one.address, other.address))
+        for one in first.usage.ports
+        for other in second.usage.ports
+    )
+
+
+def _needs_devices(state: ClusterState, pod: PodInfo) -> bool:
+    return bool(pod.shape.body.pod.spec.resource_claims) or any(_is_backed(state, name) for name in pod.usage.requests)
+
+
+def _is_backed(state: ClusterState, resource: str) -> bool:
+    return may_be_backed(resource) and class_for(resource, state.objects) is not None
+
+
+def _is_local(allocation: AllocationResult) -> bool:
+    """Return whether an allocation names its node. Otherwise pods on other nodes can get the same devices."""
+    selector = allocation.node_selector
+    return selector is not None and all(term.match_fields for term in selector.node_selector_terms)

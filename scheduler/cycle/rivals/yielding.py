@@ -1,0 +1,105 @@
+"""Decides for how long an assumed pod lets another scheduler's pods settle before it is bound."""
+
+from __future__ import annotations
+
+import logging
+import time
+from typing import TYPE_CHECKING, Final
+
+from scheduler.api.conditions import is_terminal
+from scheduler.cycle.rivals.contention import contender
+from scheduler.cycle.rivals.pending import PendingRivals
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Collection
+
+    from scheduler.api.devices import AllocationResult
+    from scheduler.api.objects import Pod
+    from scheduler.cache.pods import PodInfo
+    from scheduler.cache.state import ClusterState
+
+log = logging.getLogger(__name__)
+
+_MOST_LOSSES: Final = 4
+"""A pod that has lost its room this often yields no more, so a scheduler with a backlog cannot take all new room."""
+
+
+class Yielding:
+    """The other schedulers' pending pods, and how much of `timeout` each own pod has spent on them.
+
+    `own` are Berth's scheduler names. `listed` returns whether the first list of pods is complete.
+    """
+
+    def __init__(
+        self,
+        state: ClusterState,
+        own: Collection[str],
+        timeout: float,
+        *,
+        listed: Callable[[], bool] = lambda: True,
+        clock: Callable[[], float] = time.monotonic,
+    ) -> None:
+        self._state = state
+        self._own = frozenset(own)
+        self._listed = listed
+        self.timeout = timeout
+        self.clock = clock
+        self.rivals = PendingRivals(timeout, clock)
+        self._spent: dict[str, float] = {}
+
+    def pod_event(self, uid: str, new: Pod | None) -> None:
+        """Handle a pod's new version, or None for its deletion, before the cluster state does."""
+        if new is None or is_terminal(new):
+            self._spent.pop(uid, None)
+            self.rivals.remove(uid)
+            if (known := self._state.pods.get(uid)) is not None:
+                self.rivals.room_freed(known.node_name)
+        elif new.spec.scheduler_name in self._own:
+            if new.spec.node_name and self._spent:
+                self._spent.pop(uid, None)
+        elif not new.spec.node_name or uid in self.rivals:
+            self._rival_event(new)
+
+    def _rival_event(self, new: Pod) -> None:
+        try:
+            pod = self._state.info(new)
+        except Exception:  # `EventHandlers` reads the same pod, and reports the error.
+            self.rivals.remove(new.metadata.uid)
+            return
+        if pod.node_name:
+            self.rivals.bound(pod)
+        else:
+            self.rivals.set(pod, age=0.0 if self._listed() else time.time() - pod.created)
+
+    def rival_of(
+        self,
+        placed: PodInfo,
+        *,
+        waited: float,
+        nominated: bool,
+        unbound: Collection[PodInfo],
+        allocations: Collection[AllocationResult],
+    ) -> str:
+        """Return the scheduler that a pod should wait for, or "". See `contender` for the last two arguments.
+
+        A pod that was `nominated` to its node ignores rivals of lower priority. They are often the replacements of
+        its victims, and would take the room after every preemption.
+        """
+        waited += self._spent.get(placed.uid, 0.0)
+        if waited >= self.timeout:
+            return ""
+        candidates = self.rivals.candidates(placed.node_name, waited)
+        if nominated:
+            candidates = (rivals for rivals in candidates if rivals.pod.priority >= placed.priority)
+        try:
+            found = contender(self._state, placed, candidates, unbound=unbound, allocations=allocations)
+        except Exception:  # Another tenant's pod must not keep this one from being bound.
+            log.exception("Evaluating the rivals of pod %s failed", placed.key)
+            return ""
+        return "" if found is None else found.pod.scheduler_name
+
+    def spend(self, uid: str, seconds: float, *, lost: bool) -> bool:
+        """Count a finished wait against a pod's timeout, and return whether the pod has used that up."""
+        spent = self._spent.get(uid, 0.0) + max(seconds, self.timeout / _MOST_LOSSES if lost else 0.0)
+        self._spent[uid] = spent
+        return spent >= self.timeout

@@ -1,0 +1,69 @@
+"""When a pod yields, and when it no longer does."""
+
+import pytest
+
+from scheduler.cycle.rivals import yielding as module
+from tests.builders import node, pod
+from tests.cycle.rivals.rig import attempt, rival, unschedulable, yielding, yielding_rig
+
+NODE = node("n").capacity(cpu="1")
+OURS = pod("p").cpu("1")
+
+
+async def stop(rig):
+    rig.scheduler.stop()
+    await rig.scheduler.settle()
+
+
+async def test_room_to_spare_needs_no_wait():
+    rig = yielding_rig(node("n").capacity(cpu="8"), rival("r"), OURS)
+    await attempt(rig)
+    assert rig.node_of("p") == "n"
+
+
+async def test_own_pods_are_no_rivals():
+    rig = yielding_rig(NODE, OURS, pod("q").cpu("1"))
+    await attempt(rig)
+    assert rig.node_of("p") == "n"
+
+
+@pytest.mark.parametrize("free", [lambda rig: rig.delete(pod("old")), lambda rig: rig.put(node("m").capacity(cpu="1"))])
+async def test_an_unschedulable_rival_contends_for_new_room(free):
+    rig = yielding_rig(NODE, pod("old").cpu("1").on("n"), unschedulable(rival("r")), OURS)
+    await attempt(rig)
+    free(rig)
+    await attempt(rig)
+    assert yielding(rig) == ["p"]
+    rig.waits.advance(1)
+    await rig.scheduler.settle()
+    assert rig.node_of("p")
+
+
+@pytest.mark.parametrize(("priority", "yields"), [(4, []), (5, ["p"])])
+async def test_a_preemptor_keeps_its_room_from_lower_priorities(priority, yields):
+    rig = yielding_rig(NODE, rival("r").priority(priority), OURS.priority(5).nominated("n"))
+    await attempt(rig)
+    assert yielding(rig) == yields
+    await stop(rig)
+
+
+async def test_a_pod_that_keeps_losing_stops_yielding():
+    rig = yielding_rig(NODE, OURS)
+    for number in range(4):
+        rig.put(rival(f"r{number}"))
+        await attempt(rig)
+        assert yielding(rig) == ["p"]
+        rig.put(rival(f"r{number}").on("n"))
+        await rig.scheduler.settle()
+        rig.delete(rival(f"r{number}"))
+    rig.put(rival("last"))
+    await attempt(rig)
+    assert (rig.node_of("p"), rig.scheduler.binding_cycle.check.yielding._spent) == ("n", {})
+
+
+async def test_a_rival_that_cannot_be_evaluated_delays_nobody(monkeypatch, caplog):
+    monkeypatch.setattr(module, "contender", lambda *_, **__: 1 / 0)
+    rig = yielding_rig(NODE, rival("r"), rival("unreadable", "much"), OURS)
+    await attempt(rig)
+    assert rig.node_of("p") == "n"
+    assert "Evaluating the rivals of pod default/p failed" in caplog.text
