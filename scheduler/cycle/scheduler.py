@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, Final
 from scheduler.client.supervise import stop_task
 from scheduler.concurrency.state_lock import StateLock
 from scheduler.concurrency.suspension import yield_after
+from scheduler.concurrency.tasks import start_task
 from scheduler.cycle import outcome
 from scheduler.cycle.algorithm import Algorithm, Decision, FitError, NoNodesError
 from scheduler.cycle.batching import UnbatchedPods
@@ -21,6 +22,7 @@ from scheduler.cycle.failure import FailureHandler, after_fit_error
 from scheduler.cycle.journal import Attempted, Journal
 from scheduler.cycle.outcome import Failure
 from scheduler.cycle.profile_change import hand_over
+from scheduler.cycle.shadow_hook import ShadowHook, run_shadow
 from scheduler.cycle.tracker import UnscheduledPods
 from scheduler.framework.cycle import Cycle
 from scheduler.framework.plugin_metrics import SAMPLED, PluginRecorder
@@ -50,9 +52,6 @@ _PAUSE_POLL: Final = 0.1
 
 DecisionHook = Callable[["QueuedPod", "Decision | None", "Failure | None", str], None]
 """Called after each attempt with (pod, decision or None, failure or None, chosen node or "")."""
-
-ShadowHook = Callable[["Cycle", "Decision", "Failure | None", str], None]
-"""Called before the state changes with (cycle, decision, failure if no node fits, chosen node or "")."""
 
 
 class Scheduler:
@@ -157,7 +156,7 @@ class Scheduler:
     async def _run_slices(self) -> None:
         while not self._stopping:
             if self.groups is not None:
-                await self.groups.take_turn()
+                await self.queue.throttle.run_session(self.groups.take_turn)
             if not self.queue.ready:
                 await self.queue.wait()
             elif self.paused():
@@ -220,10 +219,8 @@ class Scheduler:
         entry = self.queue.pop()
         if entry is None:
             return False
-        if self.pod_groups is not None and entry.pod.group:
-            self.pod_groups.schedule(entry)
-        else:
-            self._schedule(entry)
+        groups = self.pod_groups
+        self.queue.attempt(entry, groups.schedule if groups is not None and entry.pod.group else self._schedule)
         return True
 
     def change_profile(self, profile: Profile) -> None:
@@ -264,11 +261,11 @@ class Scheduler:
 
     def spawn(self, work: Coroutine[Any, Any, None]) -> None:
         """Start a background task, such as an eviction."""
-        self._start_task(work, self._background_tasks)
+        start_task(work, self._background_tasks)
 
     def spawn_binding(self, work: Coroutine[Any, Any, None]) -> None:
         """Start a task that counts as a binding cycle in flight."""
-        self._start_task(work, self._tasks)
+        start_task(work, self._tasks)
 
     def preempt_in_memory(self, uid: str, plugin: str) -> bool:
         """Preempt a pod in memory by rejecting it in Permit or PreBind. Return False if it is past those points."""
@@ -298,7 +295,7 @@ class Scheduler:
             assert decision is not None
             node = self.state.nodes.name(self._pick(decision))
         if self.shadows:
-            cpu += self._run_shadow(cycle, decision, failure, node)
+            cpu += run_shadow(self.shadows.get(profile.name), cycle, decision, failure, node)
         result = failure or self.binding_cycle.reserve(profile, cycle, entry, node, start)
         failure = result if isinstance(result, Failure) else None
         self._plugin_recorders[profile.name].cycle_cpu.observe(time.thread_time() - cpu)
@@ -365,15 +362,6 @@ class Scheduler:
                 cycle.recorder.points[point, code].observe(seconds)
         return (begun[0] if begun else None), failure
 
-    def _run_shadow(self, cycle: Cycle, decision: Decision | None, failure: Failure | None, node: str) -> float:
-        """Pass a completed decision to the profile's shadow, if it has one. Return the CPU seconds spent."""
-        shadow = self.shadows.get(cycle.profile_name)
-        if shadow is None or decision is None or not decision.begun or (failure is not None and not failure.rejected):
-            return 0.0
-        start = time.thread_time()
-        shadow(cycle, decision, failure, node)
-        return time.thread_time() - start
-
     def skip(self, profile: Profile, pod: PodInfo) -> bool:
         """End the attempt of a pod that is being deleted or is assumed; return whether it is (skipPodSchedule)."""
         if pod.terminating:
@@ -386,14 +374,3 @@ class Scheduler:
     def _pick(self, decision: Decision) -> int:
         leaders = decision.leaders
         return int(leaders[0] if len(leaders) == 1 else leaders[self._random.randrange(len(leaders))])
-
-    def _start_task(self, work: Coroutine[Any, Any, None], tasks: set[asyncio.Task[None]]) -> None:
-        task = asyncio.get_running_loop().create_task(work)
-        tasks.add(task)
-
-        def finished(task: asyncio.Task[None]) -> None:
-            tasks.discard(task)
-            if not task.cancelled() and (exc := task.exception()) is not None:
-                log.error("A background task failed", exc_info=exc)
-
-        task.add_done_callback(finished)

@@ -241,6 +241,9 @@ class GroupQueue(SchedulingQueue):
     def _all(self) -> Iterator[QueuedPod]:
         return (entry for entries in self.pending().values() for entry in entries)
 
+    def _pods_of(self, entry: QueuedPod) -> Iterable[QueuedPod]:
+        return entry.members.values() if isinstance(entry, QueuedGroup) else (entry,)
+
     # moving groups
 
     def _join(self, entry: QueuedPod, event: str) -> None:

@@ -5,20 +5,22 @@ Everything runs on one event loop, so there are no locks; `wait` is the only cor
 
 from __future__ import annotations
 
+import asyncio
 import logging
 import time
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from scheduler.framework.events import OfProfile
 from scheduler.queue import history, incoming
+from scheduler.queue.active import ActiveQueue
 from scheduler.queue.backoff import BackoffQueue
 from scheduler.queue.entry import QueuedPod
 from scheduler.queue.gates import Gates
-from scheduler.queue.heap import PodHeap
 from scheduler.queue.hints import QUEUE_AFTER_BACKOFF, QUEUE_IMMEDIATELY, SKIP, HintMap, Strategy, is_wildcard, matches
 from scheduler.queue.history import described, note
 from scheduler.queue.placement import Placement
 from scheduler.queue.plugin_errors import PluginErrors, guarded_sort_key
+from scheduler.queue.throttle import Throttle
 from scheduler.queue.write_barrier import WriteBarrier
 
 if TYPE_CHECKING:
@@ -33,6 +35,8 @@ if TYPE_CHECKING:
 
 log = logging.getLogger(__name__)
 
+_THROTTLED: Final = "waiting for its turn, because recent scheduling attempts in its namespace were slow"
+
 
 class SchedulingQueue(Placement):
     """The active, backoff, unschedulable and gated pods of all profiles.
@@ -41,6 +45,8 @@ class SchedulingQueue(Placement):
     when none is active. After `longest_unschedulable` seconds a pod is retried without an event. `histories` enables
     per-pod histories.
     """
+
+    _active: ActiveQueue
 
     def __init__(
         self,
@@ -59,6 +65,7 @@ class SchedulingQueue(Placement):
         self.longest_unschedulable = longest_unschedulable
         self._histories = histories
         self.write_barrier = WriteBarrier(self._ready_pods, self.wake)
+        self.throttle = Throttle()
         self.plugin_errors = PluginErrors(metrics)
         sort_key = guarded_sort_key(next(iter(profiles.values())).queue_sort[0], self.plugin_errors)
 
@@ -72,7 +79,7 @@ class SchedulingQueue(Placement):
             initial=initial_backoff, maximum=maximum_backoff, clock=clock, sort_key=sort_key, windows=pop_early
         )
         super().__init__(
-            PodHeap(sort_key),
+            ActiveQueue(sort_key, self.throttle, self._note_throttled),
             backoff,
             Gates(profiles, metrics, self.plugin_errors),
             incoming.Incoming(metrics),
@@ -97,13 +104,20 @@ class SchedulingQueue(Placement):
         return self._ready_pods() > 0 and not self.write_barrier.blocks()
 
     def _ready_pods(self) -> int:
-        return len(self._active) + (self._backoff.early if self._pop_early else 0)
+        return self._active.ready + (self._backoff.early if self._pop_early else 0)
 
     async def wait(self) -> None:
         """Wait until a pod can be popped or `wake` is called."""
         self._ready.clear()
-        if not self.ready:
+        delay = self.throttle.next_change()  # read first, so that a rest cannot end unnoticed
+        if self.ready:
+            return
+        timer = None if delay is None else asyncio.get_running_loop().call_later(delay, self.wake)
+        try:
             await self._ready.wait()
+        finally:
+            if timer is not None:
+                timer.cancel()
 
     def wake(self) -> None:
         """Let `wait` return."""
@@ -121,6 +135,9 @@ class SchedulingQueue(Placement):
                 if entry is not None:
                     event = incoming.POP_FROM_BACKOFF
                     self._incoming.count("active", event, None)
+                    if self._active.must_wait(entry):
+                        self._active.push(entry)
+                        continue
             if entry is None:
                 return None
             entry.attempts += 1
@@ -129,6 +146,32 @@ class SchedulingQueue(Placement):
             if self._in_flight.add(entry):
                 return entry
             log.error("Pod %s is tracked in several places of the scheduler; discarding the one popped", entry.pod.key)
+
+    def attempt(self, entry: QueuedPod, run: Callable[[QueuedPod], None]) -> None:
+        """Call `run` with a popped entry, and charge its time to the throttle."""
+        if not self.throttle.enabled:
+            run(entry)
+            return
+        pod = entry.pod
+        self.throttle.begin(pod)
+        try:
+            run(entry)
+        finally:
+            self.throttle.end(pod, self._active.throttled)
+
+    def throttled(self) -> list[QueuedPod]:
+        """Return the active pods that wait for their namespace's turn."""
+        return [pod for heap in self._active.throttled.values() for entry in heap for pod in self._pods_of(entry)]
+
+    def _pods_of(self, entry: QueuedPod) -> Iterable[QueuedPod]:
+        return (entry,)
+
+    def _note_throttled(self, entry: QueuedPod) -> None:
+        for each in self._pods_of(entry):
+            if not each.last_message.startswith(_THROTTLED):  # The next attempt replaces the message.
+                last = f"; last result: {each.last_message}" if each.attempts and each.last_message else ""
+                each.last_message = _THROTTLED + last
+                note(each, history.THROTTLED, self._clock(), about=_THROTTLED, queue="active")
 
     def done(self, uid: str) -> None:
         """Release the in-flight events of a pod that will not be requeued."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 from typing import TYPE_CHECKING, Final
 
+from scheduler.concurrency.allowance import time_left
 from scheduler.concurrency.suspension import checkpoint
 
 if TYPE_CHECKING:
@@ -40,10 +41,14 @@ class Budgets:
         self.seconds = min(filter_timeout or _LONGEST, _LONGEST)
         self._penalties: dict[Hashable, float] = {}
 
-    def start(self, claims: Hashable) -> Budget:
-        """Return the budget for a search for these claims."""
+    def start(self, claims: Hashable, namespace: str = "") -> Budget:
+        """Return the budget for a search for these claims: what the attempt's earlier searches in the namespace left.
+
+        It is never below the small budget, so that a large gang of easy claims is not cut off.
+        """
+        small = self.seconds * _PENALTY_SHARE
         penalized = bool(self._penalties) and self._penalties.get(claims, 0.0) > time.monotonic()
-        return Budget(self.seconds * _PENALTY_SHARE if penalized else self.seconds)
+        return Budget(small if penalized else max(time_left(namespace, self.seconds), small))
 
     def timed_out(self, claims: Hashable, node_seconds: float) -> None:
         """Record a timeout, and how long the last node took. If many easy nodes used the time, the retry goes on."""

@@ -13,6 +13,7 @@ import numpy.typing as npt
 
 from scheduler.api.nodeaffinity import compile_node_selector
 from scheduler.cache.nodes import NodeView
+from scheduler.concurrency.allowance import spend
 from scheduler.devices.requests import AllocationError
 from scheduler.devices.results import allocation_of, preference
 from scheduler.devices.search import Search
@@ -122,9 +123,9 @@ class Evaluation:
 
     def allocate(self, row: int) -> list[tuple[ResourceClaim, AllocationResult]] | None:
         """Return the new allocations on a node, or None if there are none to be had. Raises AllocationError."""
-        search = self.search(row, Budget(self._budgets.seconds))
+        search = self.search(row, self._budgets.start(None, self.pod.namespace))
         try:
-            if not search.run():
+            if not self._run(search):
                 return None
         except SearchTimeoutError:
             raise AllocationError(self._timed_out(row)) from None
@@ -137,6 +138,13 @@ class Evaluation:
         return {
             name: each for name, each in self.demand.backed.items() if not table.allocatable[table.lookup(name), row]
         }
+
+    def _run(self, search: Search) -> bool:
+        start = time.monotonic()
+        try:
+            return search.run()
+        finally:
+            spend(self.pod.namespace, time.monotonic() - start)
 
     def _timed_out(self, row: int) -> str:
         return f"node {self.devices.nodes.name(row)}: timed out trying to allocate devices"
@@ -169,7 +177,7 @@ class Evaluation:
 
     def _search_all(self, claims: Sequence[ResourceClaim], rows: Rows) -> Int64s:
         key = self._key(claims)
-        budget = self._budget = self._budget or self._budgets.start(key)
+        budget = self._budget = self._budget or self._budgets.start(key, self.pod.namespace)
         try:
             codes, scores = self.devices.groups.gather(key, rows, partial(self._search_one, claims, key, budget))
         except SearchTimeoutError:
@@ -188,7 +196,7 @@ class Evaluation:
         search = Search(self.devices, claims, self.devices.nodes.node(row), budget.tick)
         try:
             budget.tick()
-            if not search.run():
+            if not self._run(search):
                 return Verdict.INVALID_POOL if search.met_invalid_pool else Verdict.NO_DEVICES, 0
         except AllocationError:
             return Verdict.ERROR, 0

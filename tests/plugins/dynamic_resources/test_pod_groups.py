@@ -1,6 +1,12 @@
 """Devices for members of kube-scheduler's pod groups."""
 
+from types import SimpleNamespace
+
+import pytest
+
+from scheduler.devices.search import Search
 from scheduler.devices.usage import HOLDS
+from scheduler.plugins.dynamic_resources import budget, evaluation
 from tests.fakes.devices import ClaimAccess, allocated, claim, device_class, gpus, resource_slice, user
 from tests.gangs.rig import GangRig, machine, member
 
@@ -54,3 +60,25 @@ async def test_a_gang_of_which_no_member_was_tried_gets_kube_schedulers_error():
     await rig.run()
     message = 'error in "DynamicResources" PodGroupPostFilter plugins: not found'
     assert (rig.verdict("g"), rig.where("g-1")) == (("False", "SchedulerError", message), "gated")
+
+
+@pytest.mark.parametrize(("live", "bound"), [(True, 0), (False, 6)])
+async def test_the_members_searches_share_one_filter_timeout_in_a_live_scheduler(monkeypatch, live, bound):
+    rig = GpuRig(6)
+    rig.queue.throttle.enabled = live
+    for module in (budget, evaluation):
+        monkeypatch.setattr(module, "time", SimpleNamespace(monotonic=rig.clock))
+    run, start = Search.run, rig.clock.now
+
+    def for_three_seconds(search):
+        for _ in range(30):
+            rig.clock.advance(0.1)
+            search._tick()
+        return run(search)
+
+    monkeypatch.setattr(Search, "run", for_three_seconds)
+    rig.gpu_gang("g", 6)
+    await rig.step()
+    assert len(rig.bound()) == bound
+    assert (rig.clock.now - start < 10.5) == live
+    assert any("timed out trying to allocate devices" in note for note in rig.notes()) == live
