@@ -6,7 +6,9 @@ no event: it is retried after each backoff.
 
 from __future__ import annotations
 
+import itertools
 from collections import Counter
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
@@ -15,10 +17,12 @@ from scheduler.api.pod_groups import POD_GROUPS
 from scheduler.cache.pods import PodInfo
 from scheduler.framework.names import DEFAULT_PREEMPTION, GANG_SCHEDULING
 from scheduler.queue import history, incoming
+from scheduler.queue.claim_events import changed_claim
 from scheduler.queue.entry import QueuedPod
 from scheduler.queue.hints import SKIP, is_wildcard, matches
 from scheduler.queue.history import note
 from scheduler.queue.queue import SchedulingQueue
+from scheduler.queue.unschedulable import UnschedulablePods
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
@@ -67,8 +71,13 @@ class GroupQueue(SchedulingQueue):
         self._pod_groups = pod_groups
         self._groups: dict[GroupKey, QueuedGroup] = {}
         self._group_of: dict[tuple[str, str], QueuedGroup] = {}
-        self._listening: dict[GroupKey, QueuedGroup] = {}
-        """The groups that cluster events can move: those gated by another plugin, and partial gangs in backoff."""
+        self._listening: dict[GroupKey, tuple[int, QueuedPod | None]] = {}
+        """The groups that cluster events can move, each with its rank in order of arrival and its blocker."""
+        self._ranks = itertools.count()
+        self._blockers = UnschedulablePods(lambda entry: entry)
+        """Indexes the blockers of the listening groups that another plugin gates."""
+        self._partial: set[GroupKey] = set()
+        """The other listening groups: partial gangs in backoff."""
 
     # attempts
 
@@ -169,7 +178,9 @@ class GroupQueue(SchedulingQueue):
         self, event: ClusterEvent, old: object, new: object, *, only: Callable[[PodInfo], bool] | None = None
     ) -> None:
         """Requeue the pods and groups that an event may help."""
-        for group in list(self._listening.values()):
+        reached = self._blockers.concerned(partial(self.hints.reach, event), changed_claim(event.resource, old, new))
+        keys = [*self._partial, *(entry.pod.group_key for members in reached for entry in members.values())]
+        for group in [self._groups[key] for key in sorted(keys, key=lambda key: self._listening[key][0])]:
             blocker = group.blocker
             if blocker is None:
                 self._retry_early(group, event, old, new)
@@ -307,11 +318,20 @@ class GroupQueue(SchedulingQueue):
             self._ready.set()
         elif place == _BACKOFF:
             self._backoff.push(group)
-        blocker = group.blocker if place == _GATED else None
-        if (blocker is not None and blocker.gating_events) or (place == _BACKOFF and is_partial):
-            self._listening[group.key] = group
-        else:
-            self._listening.pop(group.key, None)
+        self._listen(group.key, group.blocker if place == _GATED else None, is_partial=place == _BACKOFF and is_partial)
+
+    def _listen(self, key: GroupKey, blocker: QueuedPod | None, *, is_partial: bool) -> None:
+        """Record which cluster events can move a group."""
+        rank, previous = self._listening.pop(key, (next(self._ranks), None))
+        self._partial.discard(key)
+        if previous is not None:
+            self._blockers.remove(previous.name)
+        if is_partial:
+            self._partial.add(key)
+            self._listening[key] = rank, None
+        elif blocker is not None and blocker.gating_events:
+            self._blockers.add(blocker)
+            self._listening[key] = rank, blocker
 
     def _retry_early(self, group: QueuedGroup, event: ClusterEvent, old: object, new: object) -> None:
         """End the backoff of a partial gang if an event may help it, before another pod takes the room."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import enum
 import logging
 import time
 from collections.abc import Callable, Iterable, Mapping
@@ -21,6 +22,7 @@ from scheduler.framework.interface import (
     PreFilterPlugin,
     ReservePlugin,
 )
+from scheduler.queue.claim_events import FOR_USERS_ONLY
 from scheduler.queue.plugin_errors import PluginErrors
 
 if TYPE_CHECKING:
@@ -53,6 +55,15 @@ _REJECTORS: Final = (PreEnqueuePlugin, PreFilterPlugin, FilterPlugin, ReservePlu
 
 Observer = Callable[[str, str, str, float], None]
 """(plugin, event label, "Queue" or "QueueSkip" or "Error", seconds)."""
+
+
+class Reach(enum.Enum):
+    """Which of the pods that the same plugins rejected an event may move."""
+
+    NOBODY = enum.auto()
+    USERS = enum.auto()
+    """Those that use the event's claim."""
+    EVERYBODY = enum.auto()
 
 
 def is_wildcard(event: ClusterEvent) -> bool:
@@ -114,6 +125,7 @@ class HintMap:
         self._hints: dict[str, list[tuple[str, EventHint]]] = {}
         self._label_readers: dict[str, frozenset[str]] = {}
         self._out_of_tree: dict[str, frozenset[str]] = {}
+        self._in_tree: dict[str, frozenset[str]] = {}
         self._per_pod: dict[str, frozenset[str]] = {}
         self._by_event: dict[ClusterEvent, Mapping[str, list[tuple[str, EventHint]]]] = {}
         for profile in profiles:
@@ -136,6 +148,7 @@ class HintMap:
             for name, plugin in profile.plugins.items()
             if plugin.out_of_tree and isinstance(plugin, EnqueueExtensions)
         )
+        self._in_tree[profile.name] = frozenset(name for name, each in profile.plugins.items() if not each.out_of_tree)
         self._per_pod[profile.name] = frozenset(name for name, hint in hints if hint.per_pod)
         self._by_event.clear()
 
@@ -166,6 +179,18 @@ class HintMap:
             }
             found = self._by_event[event] = {profile: hints for profile, hints in matching.items() if hints}
         return found
+
+    def reach(self, event: ClusterEvent, profile: str, rejectors: frozenset[str]) -> Reach:
+        """Return which pods of a profile `strategy` may requeue, among those that these plugins rejected."""
+        if not rejectors or is_wildcard(event):
+            return Reach.EVERYBODY
+        reach = Reach.NOBODY
+        for plugin, _ in self.hints(event).get(profile, ()):
+            if plugin in rejectors:
+                if plugin not in FOR_USERS_ONLY.get(event.resource, ()) or plugin not in self._in_tree[profile]:
+                    return Reach.EVERYBODY
+                reach = Reach.USERS
+        return reach
 
     def strategy(self, entry: QueuedPod, event: ClusterEvent, old: object, new: object) -> Strategy:
         """Return how an event requeues a pod (isPodWorthRequeuing)."""

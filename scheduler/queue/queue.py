@@ -8,12 +8,14 @@ from __future__ import annotations
 import asyncio
 import logging
 import time
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from scheduler.framework.events import OfProfile
 from scheduler.queue import history, incoming
 from scheduler.queue.active import ActiveQueue
 from scheduler.queue.backoff import BackoffQueue
+from scheduler.queue.claim_events import changed_claim
 from scheduler.queue.entry import QueuedPod
 from scheduler.queue.gates import Gates
 from scheduler.queue.hints import QUEUE_AFTER_BACKOFF, QUEUE_IMMEDIATELY, SKIP, HintMap, Strategy, is_wildcard, matches
@@ -271,7 +273,8 @@ class SchedulingQueue(Placement):
             return
         moves: list[Moves] = []
         held: list[Held] = []
-        for members in self._unschedulable.groups():
+        claim = changed_claim(event.resource, old, new)
+        for members in self._unschedulable.concerned(partial(self.hints.reach, event), claim):
             first = next(iter(members.values()))
             if first.gated and not wildcard and not any(matches(hint, event) for hint in first.gating_events):
                 continue

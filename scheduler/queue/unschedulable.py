@@ -1,22 +1,34 @@
 """Stores unschedulable pods in groups (backend/queue/unschedulable_entities.go).
 
 Pods with the same shape and rejecting plugins get the same hint results, so hints run once per group. If those plugins
-ignore labels, the same body is enough.
+ignore labels, the same body is enough. Groups are indexed by their rejecting plugins and by the claims that they use,
+so an event does not visit the groups that it cannot concern.
 """
 
 from __future__ import annotations
 
+import itertools
+from operator import attrgetter
 from typing import TYPE_CHECKING
 
+from scheduler.queue.claim_events import used_claims
+from scheduler.queue.hints import Reach
 from scheduler.queue.history import SkippedEvents
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterator
 
+    from scheduler.queue.claim_events import Claim
     from scheduler.queue.entry import QueuedPod
     from scheduler.queue.history import HistoryEntry
 
 Group = tuple[str, int, frozenset[str], frozenset[str], str]
+Rejection = tuple[str, frozenset[str]]
+"""A profile and the plugins that rejected a pod."""
+
+
+def _rejection_of(group: Group) -> Rejection:
+    return group[0], group[2] | group[3]
 
 
 def _group_of(entry: QueuedPod, kind: object) -> Group:
@@ -31,12 +43,17 @@ def _group_of(entry: QueuedPod, kind: object) -> Group:
 
 
 class UnschedulableGroup(dict[str, "QueuedPod"]):
-    """Pods with the same hint results, by UID. `kept` holds the events that did not move them."""
+    """Pods with the same hint results, by UID. `kept` holds the events that did not move them.
 
-    __slots__ = ("kept",)
+    `number` orders groups by creation. `claims` are those that the members use.
+    """
 
-    def __init__(self) -> None:
+    __slots__ = ("claims", "kept", "number")
+
+    def __init__(self, number: int = 0, claims: frozenset[Claim] = frozenset()) -> None:
         super().__init__()
+        self.number = number
+        self.claims = claims
         self.kept = SkippedEvents()
 
     def catch_up(self, entry: QueuedPod) -> None:
@@ -52,12 +69,15 @@ class UnschedulablePods:
     `kind_of` returns the object by whose identity pods are grouped. It must live as long as they do.
     """
 
-    __slots__ = ("_groups", "_kind_of", "_pods")
+    __slots__ = ("_groups", "_index", "_kind_of", "_numbers", "_pods")
 
     def __init__(self, kind_of: Callable[[QueuedPod], object]) -> None:
         self._kind_of = kind_of
         self._pods: dict[tuple[str, str], tuple[Group, QueuedPod]] = {}
         self._groups: dict[Group, UnschedulableGroup] = {}
+        self._numbers = itertools.count()
+        self._index: dict[Rejection, dict[Claim | None, dict[Group, UnschedulableGroup]]] = {}
+        """Each group is listed under every claim that it uses, and under None."""
 
     def __len__(self) -> int:
         return len(self._pods)
@@ -77,7 +97,10 @@ class UnschedulablePods:
         self._pods[entry.name] = (group, entry)
         members = self._groups.get(group)
         if members is None:
-            members = self._groups[group] = UnschedulableGroup()
+            members = self._groups[group] = UnschedulableGroup(next(self._numbers), used_claims(entry.pod))
+            by_claim = self._index.setdefault(_rejection_of(group), {})
+            for claim in (None, *members.claims):
+                by_claim.setdefault(claim, {})[group] = members
         members[entry.pod.uid] = entry
         entry.kept_from = members.kept.position
         return is_new
@@ -92,7 +115,7 @@ class UnschedulablePods:
         members.catch_up(entry)
         del members[entry.pod.uid]
         if not members:
-            del self._groups[group]
+            self._drop(group)
         return entry
 
     def skipped_events(self, entry: QueuedPod) -> list[HistoryEntry]:
@@ -105,3 +128,26 @@ class UnschedulablePods:
     def groups(self) -> Collection[UnschedulableGroup]:
         """Return a live view of the groups. Do not add or remove pods while iterating."""
         return self._groups.values()
+
+    def concerned(self, reach: Callable[[str, frozenset[str]], Reach], claim: Claim | None) -> list[UnschedulableGroup]:
+        """Return the groups that an event about `claim` may move, in the order of `groups`.
+
+        `reach` is called once for each distinct profile and set of rejecting plugins.
+        """
+        found: list[UnschedulableGroup] = []
+        for rejection, by_claim in self._index.items():
+            reached = reach(*rejection)
+            if reached is not Reach.NOBODY and (groups := by_claim.get(claim if reached is Reach.USERS else None)):
+                found += groups.values()
+        found.sort(key=attrgetter("number"))
+        return found
+
+    def _drop(self, group: Group) -> None:
+        rejection = _rejection_of(group)
+        by_claim = self._index[rejection]
+        for claim in (None, *self._groups.pop(group).claims):
+            del by_claim[claim][group]
+            if not by_claim[claim]:
+                del by_claim[claim]
+        if not by_claim:
+            del self._index[rejection]

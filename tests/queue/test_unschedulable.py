@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from scheduler.queue.hints import Reach
 from scheduler.queue.unschedulable import UnschedulablePods
 from tests.builders import pod
 from tests.queue.entries import entry
@@ -66,3 +67,13 @@ def test_a_pod_is_found_in_its_old_group_though_its_entry_changed():
     first.unschedulable_plugins = frozenset({"Y"})
     parked.add(first)
     assert groups(parked) == [["a"]]
+
+
+def test_concerned_groups_keep_their_order_and_leave_the_index():
+    plugins = {"a": "X", "b": "Y", "c": "Z", "d": "X"}
+    parked = parked_of(*(entry(name, plugins=[each], pod=pod(name).label(own=name)) for name, each in plugins.items()))
+    found = parked.concerned(lambda _profile, rejectors: Reach.NOBODY if "Z" in rejectors else Reach.EVERYBODY, None)
+    assert [waiting.pod.name for members in found for waiting in members.values()] == ["a", "b", "d"]
+    for name in plugins:
+        parked.remove(("default", name))
+    assert not parked._index
