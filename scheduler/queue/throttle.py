@@ -40,7 +40,7 @@ _SESSION_DELAY: Final = 1.0
 
 def account_of(pod: PodInfo) -> Account:
     """Return the account that a pod's attempts are charged to."""
-    return pod.namespace, bool(pod.shape.pod.spec.resource_claims)
+    return pod.namespace, bool(pod.shape.body.pod.spec.resource_claims)
 
 
 class Throttle:
