@@ -153,6 +153,9 @@ class GroupPreemption(DefaultPreemption, PodGroupPostFilterPlugin):
         leaving = [pod for pod in residents if pod.terminating and pod.preempted]
         if units_below(group.priority, leaving, self._state, 0.0):
             return GroupPostFilterResult(Status(Code.SUCCESS, ("ongoing preemption on nominated nodes",)), nominated)
+        failures, uid = self._group_executor.failures, group.metadata.uid
+        if paused := failures.why_paused(uid):
+            return GroupPostFilterResult(unschedulable(paused), nominated if failures.keeps_nomination(uid) else {})
         found = self._select_if_due(failed)
         return GroupPostFilterResult(found) if isinstance(found, Status) else self._evict(failed, *found)
 
@@ -172,13 +175,20 @@ class GroupPreemption(DefaultPreemption, PodGroupPostFilterPlugin):
         return found
 
     def _select(self, failed: FailedGroup) -> tuple[Sequence[Assignment], Victims] | Status:
-        """Place the group without any pod of lower priority, then keep the pods that this placement has room for."""
+        """Select victims of lower priority, if possible without those whose eviction was refused."""
         state = self._state
         pods = (pod for row in state.nodes.order.rows().tolist() for pod in state.pods.on_node(state.nodes.name(row)))
         units = units_below(failed.group.priority, pods, state, time.time())
         if not units:
             return unresolvable("No preemption victims found for incoming preemptor")
-        with state.what_if() as trial:
+        willing = [unit for unit in units if not any(map(self._group_executor.failures.refused_at, unit.pods))]
+        if 0 < len(willing) < len(units) and not isinstance(found := self._select_among(failed, willing), Status):
+            return found
+        return self._select_among(failed, units)
+
+    def _select_among(self, failed: FailedGroup, units: list[Unit]) -> tuple[Sequence[Assignment], Victims] | Status:
+        """Place the group without any of the units, then keep those that this placement has room for."""
+        with self._state.what_if() as trial:
             remove(units, trial)
             status, assignments = failed.search_again()
             if status is not None:

@@ -1,4 +1,8 @@
-"""Evicts victims with Volcano's conditions and event. Source: volcano pkg/scheduler/cache/cache.go."""
+"""Evicts victims with Volcano's conditions and event. Source: volcano pkg/scheduler/cache/cache.go.
+
+Volcano records the event and sets Ready to false before the deletion. Here both follow it, so that a pod whose deletion
+is denied keeps receiving traffic.
+"""
 
 from __future__ import annotations
 
@@ -6,11 +10,11 @@ import logging
 import time
 from typing import TYPE_CHECKING, Final
 
-from msgspec.structs import replace
-
 from scheduler.api.conditions import DISRUPTION_TARGET
 from scheduler.api.objects import PodCondition
 from scheduler.api.times import format_time
+from scheduler.framework.eviction import PREEMPTION_FAILED, EvictionError, evict
+from scheduler.volcano.kinds import POD_GROUPS
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -53,32 +57,43 @@ class Evictions:
         return pod is not None and not pod.terminating
 
     async def _run(self, group: str, victim: PodInfo, reason: str) -> None:
+        message = f"{victim.scheduler_name}: preempting to accommodate a higher priority pod"
         try:
-            await self._evict(victim, f"Pod is evicted, because of {reason}")
-        except Exception as exc:
-            message = f"evicting pod {victim.key} failed: {exc}"
-            log.error("Group %s: %s", group, message)
+            deleted = await evict(
+                self._handle, victim, _condition(DISRUPTION_TARGET, "True", "PreemptionByScheduler", message)
+            )
+        except EvictionError as error:
             self._started.discard(victim.uid)
-            self._on_failure(group, message)
-        else:
+            self._report(group, error)
+            return
+        if deleted:
             log.info("Group %s evicted pod %s on node %s (%s)", group, victim.key, victim.node_name, reason)
+            await self._announce(victim, f"Pod is evicted, because of {reason}")
 
-    async def _evict(self, victim: PodInfo, note: str) -> None:
+    def _report(self, group: str, error: EvictionError) -> None:
+        log.warning("Group %s: %s", group, error)
+        namespace, _, name = group.partition("/")
+        note = error.shown_in(namespace)
+        self._on_failure(group, note)
+        if (stored := self._handle.state.objects.get(POD_GROUPS.key, namespace, name)) is not None:
+            regarding = POD_GROUPS.reference(namespace, name, stored.metadata.uid)
+            recorder = self._handle.recorders[self._name]
+            recorder.record(regarding, type="Warning", reason=PREEMPTION_FAILED, action=_EVICT, note=note)
+
+    async def _announce(self, victim: PodInfo, note: str) -> None:
         evictor = self._handle.evictor
         assert evictor is not None
-        recorder = self._handle.recorders[self._name]
-        recorder.record(victim.reference, type="Warning", reason=_EVICT, action=_EVICT, note=note)
-        not_ready = PodCondition(type="Ready", status="False", reason=_EVICT, message=note)
-        disrupted = PodCondition(
-            type=DISRUPTION_TARGET,
-            status="True",
-            reason="PreemptionByScheduler",
-            message=f"{victim.scheduler_name}: preempting to accommodate a higher priority pod",
+        self._handle.recorders[self._name].record(
+            victim.reference, type="Warning", reason=_EVICT, action=_EVICT, note=note
         )
-        identity, present = (victim.namespace, victim.name, victim.uid), victim.condition_types
-        for condition in (not_ready, disrupted):
-            stamped = replace(condition, last_transition_time=format_time(int(time.time())))
-            if not await evictor.set_pod_condition(*identity, stamped, present=present):
-                return
-            present = tuple(dict.fromkeys((*present, condition.type)))
-        await evictor.delete_pod(*identity)
+        not_ready = _condition("Ready", "False", _EVICT, note)
+        present = tuple(dict.fromkeys((*victim.condition_types, not_ready.type, DISRUPTION_TARGET)))
+        try:
+            await evictor.set_pod_condition(victim.namespace, victim.name, victim.uid, not_ready, present=present)
+        except Exception as exc:
+            log.info("Marking the evicted pod %s as not ready failed: %s", victim.key, exc)
+
+
+def _condition(kind: str, status: str, reason: str, message: str) -> PodCondition:
+    now = format_time(int(time.time()))
+    return PodCondition(type=kind, status=status, reason=reason, message=message, last_transition_time=now)

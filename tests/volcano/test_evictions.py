@@ -6,10 +6,10 @@ from tests.cycle.group.rig import member, preempting_rig
 async def test_a_victim_gets_conditions_and_an_event():
     rig = preempting_rig()
     await rig.turn()
-    assert [(one.type, one.status, one.reason) for one in rig.pod("low0").status.conditions] == [
+    assert {(one.type, one.status, one.reason) for one in rig.pod("low0").status.conditions} == {
         ("Ready", "False", "Evict"),
         ("DisruptionTarget", "True", "PreemptionByScheduler"),
-    ]
+    }
     assert rig.notes("Evict") == ["Pod is evicted, because of preempt"]
 
 
@@ -32,6 +32,27 @@ async def test_a_failed_eviction_is_retried():
     rig.writer.failing.clear()
     await rig.turn()
     assert rig.writer.deleted == ["low0"]
+
+
+async def test_a_victim_that_stays_is_not_marked_and_the_group_is_told(caplog):
+    rig = preempting_rig()
+    rig.put(member("low", 0).on("n0").set("status.phase", "Running").condition("Ready", "True"))
+    rig.writer.failing.add("low0")
+    await rig.turn()
+    conditions = {one.type: one.status for one in rig.pod("low0").status.conditions}
+    assert (conditions, rig.notes("Evict")) == ({"Ready": "True", "DisruptionTarget": "False"}, [])
+    (event,) = [one for one in rig.cluster.events if one.reason == "PreemptionFailed"]
+    assert (event.regarding.kind, event.regarding.name) == ("PodGroup", "g")
+    assert event.note == "evicting pod default/low0 failed: denied"
+    assert [(one.levelname, one.exc_info) for one in caplog.records] == [("WARNING", None)]
+
+
+async def test_repeated_failures_back_off(caplog):
+    rig = preempting_rig()
+    rig.writer.failing.add("low0")
+    for _ in range(150):
+        await rig.turn(0.1)
+    assert 2 <= len(caplog.records) <= 6
 
 
 async def test_only_a_successful_eviction_is_logged_with_its_group(caplog):

@@ -8,9 +8,11 @@ from typing import TYPE_CHECKING, ClassVar
 
 from scheduler.api.objects import PodCondition
 from scheduler.framework import names
+from scheduler.framework.eviction import EvictionError, evict
 from scheduler.framework.gather import gather_errors
 from scheduler.metrics import labels
 from scheduler.plugins.defaultpreemption import messages
+from scheduler.plugins.defaultpreemption.failures import EvictionFailures
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -33,6 +35,9 @@ class Executor:
 
     kube-scheduler ungates the preemptor when the last delete request returns. Berth waits until the cache shows the
     deletion too: if another event triggered a retry in between, the pod would find its node full and evict more pods.
+
+    A failure pauses the preemptor (`failures`). Victims whose eviction failed before go first, so that a repeated
+    failure costs no other pod.
     """
 
     preemptor_type: ClassVar[str] = "pod"
@@ -46,6 +51,7 @@ class Executor:
         """The UIDs of the preemptors whose last victim's deletion has not been observed yet."""
         self._last: dict[str, PodInfo] = {}
         """Preemptor UID -> last victim, once that victim's eviction has started."""
+        self.failures = EvictionFailures(handle)
 
     def observe(self, eviction: Eviction) -> None:
         """Record the number of victims."""
@@ -61,6 +67,7 @@ class Executor:
         self.observe(eviction)
         # Terminating pods need no second request.
         victims = [pod for pod in eviction.victims if not pod.terminating]
+        victims.sort(key=self.failures.has_failed, reverse=True)
         if not self._asynchronous:
             self._handle.spawn(self._all_at_once(preemptor, eviction.node, victims))
         elif victims:
@@ -109,10 +116,11 @@ class Executor:
                 self._last[preemptor.uid] = last
                 registered = True
                 in_memory = await self._preempt(preemptor, node, last)
-        except Exception:
+                self.failures.succeeded(preemptor.uid)
+        except Exception as exc:
             # No error may leave the preemptor gated forever: it is ungated below and retried.
             failed = True
-            log.exception("Preemption for pod %s on node %s failed", preemptor.key, node)
+            self._report(preemptor, [exc], victims[-1])
         finally:
             if failed or in_memory or not registered:
                 # No deletion event will ungate the pod. It may have been forgotten already.
@@ -126,18 +134,27 @@ class Executor:
         if await self._preempt_all(preemptor, node, victims):
             self._handle.activate([preemptor.key])
         else:
+            self.failures.succeeded(preemptor.uid)
             await self._clear_nominations(preemptor, node)
 
     async def _preempt_all(self, preemptor: PodInfo, node: str, victims: Sequence[PodInfo]) -> bool:
-        """Evict pods concurrently; return whether any eviction failed."""
+        """Evict the pods that failed before, then the others, each concurrently. Return whether any eviction failed."""
 
         async def preempt(victim: PodInfo) -> None:
             await self._preempt(preemptor, node, victim)
 
-        problems = await gather_errors(preempt(victim) for victim in victims)
-        for problem in problems:
-            log.error("Preemption for pod %s on node %s: %s", preemptor.key, node, problem)
-        return bool(problems)
+        doubtful = [victim for victim in victims if self.failures.has_failed(victim)]
+        others = [victim for victim in victims if not self.failures.has_failed(victim)]
+        for batch in filter(None, (doubtful, others)):
+            if problems := await gather_errors(map(preempt, batch)):
+                self._report(preemptor, problems, batch[0])
+                return True
+        return False
+
+    def _report(self, preemptor: PodInfo, problems: Sequence[Exception], victim: PodInfo) -> None:
+        """Pause the preemptor. A problem that names no victim is attributed to `victim`."""
+        errors = [one if isinstance(one, EvictionError) else EvictionError(victim, one) for one in problems]
+        self.failures.failed(preemptor, self.related(preemptor) or preemptor.reference, errors)
 
     async def _clear_nominations(self, preemptor: PodInfo, node: str) -> None:
         """Clear lower-priority nominations to the node. The changes reach the cache as pod updates."""
@@ -170,8 +187,6 @@ class Executor:
 
     async def _delete(self, preemptor: PodInfo, victim: PodInfo) -> bool:
         """Set the DisruptionTarget condition, then delete the pod. Return False if it is already gone."""
-        evictor = self._handle.evictor
-        assert evictor is not None
         condition = PodCondition(
             type=messages.CONDITION,
             status="True",
@@ -180,9 +195,6 @@ class Executor:
             observed_generation=victim.generation,
             last_transition_time=datetime.now(tz=UTC).strftime("%Y-%m-%dT%H:%M:%SZ"),
         )
-        name = (victim.namespace, victim.name, victim.uid)
-        # A victim whose earlier deletion failed has the condition already.
-        told = victim.preempted or await evictor.set_pod_condition(*name, condition, present=victim.condition_types)
-        if self._asynchronous:
-            await evictor.status_written(preemptor.uid)
-        return told and await evictor.delete_pod(*name)
+        # After a failure the condition was reset, which the cache may not show yet.
+        mark = None if victim.preempted and not self.failures.has_failed(victim) else condition
+        return await evict(self._handle, victim, mark, after_status_of=preemptor.uid if self._asynchronous else "")

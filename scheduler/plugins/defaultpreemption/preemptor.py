@@ -93,6 +93,10 @@ class Preemptor(PostFilterPlugin):
         why_not = self._why_not_eligible(cycle, rejections)
         if why_not:
             return PostFilterResult(unschedulable(self._message(why_not)))
+        failures = self._executor.failures
+        if paused := failures.why_paused(cycle.pod.uid):
+            node = None if failures.keeps_nomination(cycle.pod.uid) else ""
+            return PostFilterResult(unschedulable(self._message(paused)), nominated_node=node)
         now = time.time()
         rows = rejections.rows_with(Code.UNSCHEDULABLE)
         offset = self._offset(len(rows))
@@ -114,7 +118,8 @@ class Preemptor(PostFilterPlugin):
         No eviction, nomination, metric, random number or extender is involved. The search starts at the first node,
         whereas a real attempt starts at a random one.
         """
-        why_not = self._why_not_eligible(cycle, rejections)
+        failures = self._executor.failures
+        why_not = self._why_not_eligible(cycle, rejections) or failures.why_paused(cycle.pod.uid)
         if why_not:
             return PreemptionPreview(message=self._message(why_not), ineligible=why_not)
         now = time.time()
@@ -122,7 +127,7 @@ class Preemptor(PostFilterPlugin):
         dry_run = self._dry_run(cycle, rejections, rows, now)
         if dry_run.candidates and self._backoff.applies_to(cycle.pod):
             return PreemptionPreview(message=self._message(BACKING_OFF), ineligible=BACKING_OFF)
-        costs = [(cost_of(candidate, now), candidate) for candidate in dry_run.candidates]
+        costs = [(cost_of(candidate, now), candidate) for candidate in failures.most_promising(dry_run.candidates)]
         costs.sort(key=lambda one: (one[0], one[1].node))
         if costs:
             text = messages.found(costs[0][1].node, len(costs[0][1].victims))
@@ -150,7 +155,7 @@ class Preemptor(PostFilterPlugin):
                 raise PluginError(self._message(str(exc))) from exc
         if not candidates:
             return PostFilterResult(unschedulable(self._message(messages.NO_CANDIDATE)))
-        pod, ties = cycle.pod, best(candidates, now)
+        pod, ties = cycle.pod, best(self._executor.failures.most_promising(candidates), now)
         chosen = ties[self._random.randrange(len(ties))] if len(ties) > 1 else ties[0]
         cleared = self._executor.lesser_nominations(pod, chosen.node)
         self._backoff.record(pod, chosen)

@@ -76,7 +76,7 @@ class World:
     # the writer
 
     async def set_pod_condition(self, namespace, name, uid, condition, *, present=()):
-        self.calls.append(f"condition {name}")
+        self.calls.append(f"condition {name}" if condition.status == "True" else f"reset {name}")
         self.condition, self.present = condition, present
         if name in self.problems:
             raise RuntimeError(self.problems[name])

@@ -45,8 +45,31 @@ async def test_a_victim_that_can_not_be_deleted_is_a_failure(world, told):
     world.undeletable.add("a")
     world.start(msgspec.structs.replace(world.victim("a"), preempted=told))
     await world.finish()
-    assert world.calls == ([] if told else ["condition a"])
-    assert (world.events, world.activated, world.holds) == ([], ["default/urgent"], False)
+    assert world.calls == (["reset a"] if told else ["condition a", "reset a"])
+    assert [event[:3] for event in world.events] == [("urgent", "Warning", "PreemptionFailed")]
+    assert (world.activated, world.holds) == (["default/urgent"], False)
+
+
+async def test_a_retry_marks_the_victim_again_although_the_cache_shows_the_old_mark(world):
+    victim = msgspec.structs.replace(world.victim("a"), preempted=True)
+    world.undeletable.add("a")
+    world.start(victim)
+    await world.finish()
+    world.undeletable.clear()
+    world.start(victim)
+    await world.finish()
+    assert world.calls == ["reset a", "condition a", "delete a"]
+
+
+async def test_a_victim_that_failed_before_goes_first(world):
+    victims = [world.victim(name) for name in "abc"]
+    world.undeletable.add("c")
+    world.start(victims[2])
+    await world.finish()
+    world.calls.clear()
+    world.start(*victims)
+    await world.finish()
+    assert world.calls == ["condition c", "reset c"]
 
 
 @pytest.mark.parametrize("told", [False, True], ids=["when it is told", "when it is deleted"])
