@@ -15,7 +15,7 @@ Amounts = dict[str, int]
 """Milli-CPU, bytes and counts by resource name."""
 
 _MEMO_KEY: Final = "CapacityScheduling"
-_LARGEST: Final = 2**63 - 1
+LARGEST: Final = 2**63 - 1
 
 
 def parsed(resources: Mapping[str, str]) -> Amounts:
@@ -23,8 +23,8 @@ def parsed(resources: Mapping[str, str]) -> Amounts:
     amounts = {}
     for name, text in resources.items():
         quantity = parse_quantity(text)
-        if abs(quantity.approximate()) * (1000 if name == "cpu" else 1) >= _LARGEST:
-            amounts[name] = quantity.sign * _LARGEST
+        if abs(quantity.approximate()) * (1000 if name == "cpu" else 1) >= LARGEST:
+            amounts[name] = quantity.sign * LARGEST
         else:
             amounts[name] = quantity.milli_value() if name == "cpu" else quantity.value()
     return amounts

@@ -57,6 +57,9 @@ def suggestions(ledger: Ledger, namespace: str, demand: Demand) -> Iterator[Sugg
             for one in ledger.above_total(demand.overall)
         },
     }
+    for name, amount in needed["min"].items():  # A min counts only up to the max.
+        if amount > (quota.max or {}).get(name, amount):
+            needed["max"][name] = max(amount, needed["max"].get(name, 0))
     patch = {
         field: {name: exact_quantity(name, amount) for name, amount in amounts.items()}
         for field, amounts in needed.items()

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from scheduler.contrib.capacity_scheduling.amounts import Amounts, add, requests_of
-from scheduler.contrib.capacity_scheduling.quota import ElasticQuota, Excess, Quota, above
+from scheduler.contrib.capacity_scheduling.quota import ElasticQuota, Excess, Quota, above, age
 
 if TYPE_CHECKING:
     from scheduler.sdk import ClusterState, PodInfo, Watched
@@ -25,7 +25,8 @@ class Demand(NamedTuple):
 class Ledger:
     """Follows the quotas and the assigned pods of a cluster state, hypothetical changes included.
 
-    `quotas` has the quota in force by namespace: the oldest, if there are several.
+    `quotas` has the quota in force by namespace: the oldest, if there are several. An invalid one is left out of the
+    sums, so it cannot block other namespaces. It guarantees nothing, so its pods can be reclaimed.
     """
 
     def __init__(self, state: ClusterState, watched: Watched[ElasticQuota]) -> None:
@@ -75,15 +76,18 @@ class Ledger:
                     add(nominated.setdefault(other.namespace, {}), requests_of(other))
         overall: Amounts = {}
         for namespace, amounts in nominated.items():
-            if namespace == pod.namespace or (namespace in self.quotas and not self.borrowed(namespace)):
+            if namespace == pod.namespace or (self._is_pooled(namespace) and not self.borrowed(namespace)):
                 add(overall, amounts)
         in_quota = nominated[pod.namespace]
         return Demand(in_quota, overall, self._is_guaranteed(pod.namespace, in_quota))
 
+    def _is_pooled(self, namespace: str) -> bool:
+        return namespace in self.quotas and not self.quotas[namespace].error
+
     def _count(self, pod: PodInfo, sign: int) -> None:
         namespace, requests = pod.namespace, requests_of(pod)
         add(self._used.setdefault(namespace, {}), requests, sign)
-        if namespace in self.quotas:
+        if self._is_pooled(namespace):
             add(self._total_used, requests, sign)
         self._pod_counts[namespace] = self._pod_counts.get(namespace, 0) + sign
         if not self._pod_counts[namespace]:
@@ -102,15 +106,12 @@ class Ledger:
             self._add_to_totals(namespace, -1)
             del self.quotas[namespace]
         if objects:
-            self.quotas[namespace] = Quota(min(objects.values(), key=_age))
+            self.quotas[namespace] = Quota(min(objects.values(), key=age))
             self._add_to_totals(namespace, 1)
         else:
             del self._objects[namespace]
 
     def _add_to_totals(self, namespace: str, sign: int) -> None:
-        add(self._total_min, self.quotas[namespace].min, sign)
-        add(self._total_used, self.used(namespace), sign)
-
-
-def _age(quota: ElasticQuota) -> tuple[str, str]:
-    return quota.metadata.creation_timestamp or "", quota.metadata.name
+        if self._is_pooled(namespace):
+            add(self._total_min, self.quotas[namespace].min, sign)
+            add(self._total_used, self.used(namespace), sign)

@@ -9,6 +9,7 @@ from scheduler import sdk
 from scheduler.contrib.capacity_scheduling import explain
 from scheduler.contrib.capacity_scheduling.amounts import requests_of
 from scheduler.contrib.capacity_scheduling.ledger import Demand, Ledger
+from scheduler.contrib.capacity_scheduling.problems import Problems
 from scheduler.contrib.capacity_scheduling.quota import ELASTIC_QUOTAS
 from scheduler.sdk.preemption import PreemptionPlugin
 
@@ -37,6 +38,7 @@ class CapacityScheduling(
         super().__init__(None, handle)
         self._state = handle.state
         self._watched = handle.watched(ELASTIC_QUOTAS)
+        self._problems = Problems(handle)
 
     @cached_property
     def _ledger(self) -> Ledger:
@@ -45,16 +47,21 @@ class CapacityScheduling(
     # admission
 
     def pre_filter(self, cycle: sdk.Cycle) -> sdk.Status | None:
-        """Reject a pod that exceeds its quota's maximum or the sum of all minimums."""
+        """Reject a pod whose quota is invalid, or that exceeds its quota's maximum or the sum of all minimums."""
+        rejection = self._admit(cycle)
+        if cycle.recorder is not None:  # Explanations also get here, and must record no event.
+            self._problems.remind("" if rejection is None else cycle.pod.namespace)
+        return rejection
+
+    def _admit(self, cycle: sdk.Cycle) -> sdk.Status | None:
         pod = cycle.pod
-        # This read also fails the attempt while quotas cannot be watched, or if this one cannot be decoded.
-        has_quota = bool(self._watched.all(pod.namespace))
         cycle.data[self.name] = None
-        if not has_quota:
+        # This read also fails the attempt while quotas cannot be watched.
+        if problem := self._problems.error(pod.namespace):
+            return sdk.unresolvable(problem)
+        if not self._watched.all(pod.namespace):
             return None
         ledger = self._ledger
-        if problem := ledger.quotas[pod.namespace].error:
-            raise sdk.PluginError(problem)
         demand = cycle.data[self.name] = ledger.demand(pod)
         if ledger.above_max(pod.namespace, demand.in_quota):
             reason = f"ElasticQuota {pod.namespace} is more than Max"
@@ -62,7 +69,8 @@ class CapacityScheduling(
             reason = "total ElasticQuota used is more than min"
         else:
             return None
-        return sdk.unschedulable(f"Pod {pod.key} is rejected in PreFilter because {reason}")
+        notes = "".join(f" ({problem.note})" for problem in self._problems.of(pod.namespace)[:1])
+        return sdk.unschedulable(f"Pod {pod.key} is rejected in PreFilter because {reason}{notes}")
 
     def reserve(self, cycle: sdk.Cycle, node: str) -> None:
         """Accept the pod, which the ledger counts since it was assumed. Configurations may name this point."""

@@ -6,7 +6,7 @@ from typing import Final, NamedTuple
 
 import msgspec
 
-from scheduler.contrib.capacity_scheduling.amounts import Amounts, parsed
+from scheduler.contrib.capacity_scheduling.amounts import LARGEST, Amounts, parsed
 from scheduler.sdk import Kind, ObjectMeta
 from scheduler.sdk.resources import QuantityError, QuantityText
 
@@ -51,22 +51,35 @@ def above(minimum: Amounts, used: Amounts, wanted: Amounts, *, every_used: bool 
     ]
 
 
-class Quota:
-    """An ElasticQuota with its limits parsed. One that has an `error` guarantees nothing."""
+def age(quota: ElasticQuota) -> tuple[str, str]:
+    """Return a sort key that puts the oldest quota first."""
+    return quota.metadata.creation_timestamp or "", quota.metadata.name
 
-    __slots__ = ("error", "key", "max", "min", "source")
+
+class Quota:
+    """An ElasticQuota with its limits parsed.
+
+    One that has an `error` guarantees nothing. `warning` says if `min` was lowered to `max`, so that other namespaces
+    cannot borrow a guarantee that does not exist.
+    """
+
+    __slots__ = ("error", "key", "max", "min", "source", "warning")
 
     def __init__(self, source: ElasticQuota) -> None:
         self.source = source
         self.key = f"{source.metadata.namespace}/{source.metadata.name}"
-        self.error = ""
+        self.error = self.warning = ""
         self.min: Amounts = {}
         self.max: Amounts | None = None
-        spec = source.spec
         try:
-            self.min, self.max = parsed(spec.min or {}), None if spec.max is None else parsed(spec.max)
+            minimum, maximum = _limits(source.spec)
         except QuantityError as exc:
             self.error = f"ElasticQuota {self.key} is invalid: {exc}; correct its spec.min and spec.max"
+            return
+        self.min = {name: min(amount, maximum.get(name, amount)) for name, amount in minimum.items()}
+        self.max = None if source.spec.max is None else maximum
+        if name := next((name for name in minimum if self.min[name] < minimum[name]), ""):
+            self.warning = f"ElasticQuota {self.key} guarantees only its max: spec.min.{name} is above spec.max.{name}"
 
     def above_max(self, used: Amounts, wanted: Amounts) -> list[Excess]:
         """Return the resources that exceed the maximum. If there is one, it allows no unlisted cpu, memory or disk."""
@@ -74,3 +87,15 @@ class Quota:
             return []
         excesses = above(self.max, used, wanted)
         return [one for one in excesses if one.resource in self.max or one.resource in _ALWAYS_LIMITED]
+
+
+def _limits(spec: ElasticQuotaSpec) -> tuple[Amounts, Amounts]:
+    """Return the minimum and the maximum. Raises QuantityError for an amount that cannot be used."""
+    minimum, maximum = parsed(spec.min or {}), parsed(spec.max or {})
+    for field, amounts in (("min", minimum), ("max", maximum)):
+        for name, amount in amounts.items():
+            if amount < 0:
+                raise QuantityError(f"spec.{field}.{name} is negative")
+            if amount >= LARGEST and field == "min":
+                raise QuantityError(f"spec.min.{name} is too large")
+    return minimum, maximum
