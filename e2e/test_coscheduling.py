@@ -7,7 +7,7 @@ from contextlib import ExitStack
 import pytest
 import yaml
 
-from e2e.berth import ACCOUNT, NAMESPACE, ROOT, Berth, configuration, placements, pod
+from e2e.berth import ACCOUNT, NAMESPACE, ROOT, Berth, configuration, events, placements, pod
 from e2e.controlplane import wait_until
 from e2e.volcano import install_crds
 
@@ -115,3 +115,41 @@ def test_gangs_and_statuses_after_a_reload(control_plane, emptied, add_nodes, tm
         assert f"PodGroup {emptied}/l needs nodes for 3 pods" in output
         assert berth.stop() == 0
         assert "Traceback" not in berth.log
+
+
+@pytest.mark.usefixtures("rights", "crds")
+def test_a_gang_evicts_only_once_it_can_fit_despite_an_invalid_quota(control_plane, emptied, add_nodes, tmp_path):
+    api, pods = control_plane.api, f"/api/v1/namespaces/{emptied}/pods"
+    config = configuration(profiles=[{"schedulerName": "berth", "plugins": PLUGINS}], podMaxBackoffSeconds=1)
+    (file := tmp_path / "config.yaml").write_text(yaml.safe_dump(config))
+
+    def create(kind, namespace, **spec):
+        meta = {"name": "g", "namespace": namespace}
+        return api.path(api.create({"apiVersion": VERSION, "kind": kind, "metadata": meta, "spec": spec}))
+
+    def leaving():
+        return [one["metadata"]["name"] for one in api.list(pods) if "deletionTimestamp" in one["metadata"]]
+
+    def is_bound():
+        for name in leaving():
+            api.delete(f"{pods}/{name}", grace=0)
+        return sorted(name for name, node in placements(control_plane, emptied).items() if node and name[0] == "g")[1:]
+
+    api.apply({"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", "metadata": {"name": "ten"}, "value": 10})
+    for node in add_nodes(2, cpu="1"):
+        api.create(pod(f"on-{node}", emptied, cpu="1", nodeName=node))
+    create("ElasticQuota", emptied, min={"cpu": 8})
+    create("ElasticQuota", "default", min={"memory": "-1"})
+    group = create("PodGroup", emptied, minMember=3)
+    for index in range(3):
+        member = pod(f"g{index}", emptied, cpu="1", priorityClassName="ten")
+        member["metadata"]["labels"] = {"scheduling.x-k8s.io/pod-group": "g"}
+        api.create(member)
+    with ExitStack() as cleanup:
+        grant(api, cleanup, file)
+        with Berth(control_plane, name="hopeless", config=config):
+            wait_until("all are refused", lambda: str(api.list(pods)).count("at most 2 would fit") == 3, timeout=60)
+            assert not leaving()
+            wait_until("an event", lambda: "spec.min.memory is negative" in str(events(control_plane, "default", "g")))
+            api.patch(group, {"spec": {"minMember": 2}}, kind="merge")
+            wait_until("two members are bound", is_bound, timeout=60)

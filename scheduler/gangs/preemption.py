@@ -16,6 +16,7 @@ from scheduler.concurrency.suspension import checkpoint
 from scheduler.framework.group_points import GroupPostFilterResult, PodGroupPostFilterPlugin
 from scheduler.framework.interface import Eviction
 from scheduler.framework.pod_groups import PodGroups
+from scheduler.framework.preemption_guards import guards_of
 from scheduler.framework.runtime.batch_filter import by_amounts_only
 from scheduler.framework.runtime.filtering import competing_nominations, try_row
 from scheduler.framework.status import Code, PluginError, Status, error, unresolvable, unschedulable
@@ -188,6 +189,8 @@ class GroupPreemption(DefaultPreemption, PodGroupPostFilterPlugin):
 
     def _select_among(self, failed: FailedGroup, units: list[Unit]) -> tuple[Sequence[Assignment], Victims] | Status:
         """Place the group without any of the units, then keep those that this placement has room for."""
+        guards = ((cycle, guard) for cycle in failed.cycles[:1] for guard in guards_of(cycle))
+        over_quota = any(guard.most_admitted(cycle, failed.pods) < len(failed.pods) for cycle, guard in guards)
         with self._state.what_if() as trial:
             remove(units, trial)
             status, assignments = failed.search_again()
@@ -195,7 +198,7 @@ class GroupPreemption(DefaultPreemption, PodGroupPostFilterPlugin):
                 trial.undo(checkpoint)
                 return status
             nodes = {node for _, node in assignments}
-            is_local = all(by_amounts_only(cycle.filters) for cycle, _ in assignments)
+            is_local = not over_quota and all(by_amounts_only(cycle.filters) for cycle, _ in assignments)
 
             def fits(unit: Unit) -> bool:
                 unrelated = not any(pod.node_name in nodes or pod.shape.terms.required_anti for pod in unit.pods)

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from functools import cached_property
+from itertools import accumulate
 from typing import TYPE_CHECKING, Final
 
 from scheduler import sdk
@@ -11,7 +13,7 @@ from scheduler.contrib.capacity_scheduling.amounts import requests_of
 from scheduler.contrib.capacity_scheduling.ledger import Demand, Ledger
 from scheduler.contrib.capacity_scheduling.problems import Problems
 from scheduler.contrib.capacity_scheduling.quota import ELASTIC_QUOTAS
-from scheduler.sdk.preemption import PreemptionPlugin
+from scheduler.sdk.preemption import PreemptionGuard, PreemptionPlugin, guard_preemption
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Sequence
@@ -20,7 +22,12 @@ _EXCEEDED: Final = sdk.unschedulable("global quota max exceeded")
 
 
 class CapacityScheduling(
-    PreemptionPlugin, sdk.PreFilterPlugin, sdk.ReservePlugin, sdk.EnqueueExtensions, sdk.FilterExplainer
+    PreemptionPlugin,
+    PreemptionGuard,
+    sdk.PreFilterPlugin,
+    sdk.ReservePlugin,
+    sdk.EnqueueExtensions,
+    sdk.FilterExplainer,
 ):
     """Admits pods within their namespace's ElasticQuota, and takes guaranteed resources back from borrowers.
 
@@ -62,6 +69,7 @@ class CapacityScheduling(
         if not self._watched.all(pod.namespace):
             return None
         ledger = self._ledger
+        guard_preemption(cycle, self)
         demand = cycle.data[self.name] = ledger.demand(pod)
         if ledger.above_max(pod.namespace, demand.in_quota):
             reason = f"ElasticQuota {pod.namespace} is more than Max"
@@ -118,6 +126,35 @@ class CapacityScheduling(
         if pod.namespace == cycle.pod.namespace:
             return pod.priority < cycle.pod.priority
         return self.targets(cycle, pod.namespace, pod.priority)
+
+    def may_evict(self, cycle: sdk.Cycle, pod: sdk.PodInfo) -> bool:
+        """Include the pod's own namespace, in which the members of a group preempt once they exceed the minimum."""
+        own = pod.namespace == cycle.pod.namespace and pod.priority < cycle.pod.priority
+        return own or super().may_evict(cycle, pod)
+
+    # other plugins' preemption
+
+    def why_still_rejected(self, cycle: sdk.Cycle) -> str:
+        """Repeat both checks of PreFilter."""
+        demand: Demand = cycle.data[self.name]
+        ledger, namespace = self._ledger, cycle.pod.namespace
+        if ledger.above_max(namespace, demand.in_quota):
+            return f"ElasticQuota {ledger.quotas[namespace].key} would exceed its max even after the evictions."
+        if ledger.above_total(demand.overall):
+            return "all ElasticQuotas together would exceed the sum of their mins even after the evictions."
+        return ""
+
+    def most_admitted(self, cycle: sdk.Cycle, pods: Sequence[sdk.PodInfo]) -> int:
+        """Return how many of the smallest requests pass both checks."""
+        requests = [requests_of(pod) for pod in pods]
+        names = {name for amounts in requests for name in amounts}
+        sums = {name: list(accumulate(sorted(amounts.get(name, 0) for amounts in requests))) for name in names}
+
+        def is_too_many(index: int) -> bool:
+            wanted = {name: each[index] for name, each in sums.items() if each[index]}
+            return bool(self._ledger.above_max(cycle.pod.namespace, wanted) or self._ledger.above_total(wanted))
+
+        return bisect_left(range(len(pods)), True, key=is_too_many)
 
     # explanations
 

@@ -22,6 +22,20 @@ def group_of(pod: PodInfo) -> GroupKey | None:
     return (pod.namespace, name) if name else None
 
 
+@dataclass(slots=True)
+class Prospect:
+    """Why evictions cannot bring a group to its quorum, or "" if they might.
+
+    Each member uses it once, before `until`. While it `stands`, it is not replaced; `asked_again` notes the need.
+    """
+
+    reason: str
+    until: float
+    used_by: set[str] = field(default_factory=set)
+    stands: bool = False
+    asked_again: bool = False
+
+
 @dataclass(slots=True, eq=False)
 class Gang:
     """The pods with one group's label, by UID. The PodGroup need not exist.
@@ -31,6 +45,7 @@ class Gang:
     - `failed_at`: the time of the last failure, unless the group has reached its quorum since.
     - `last_misfit`: the last member that fitted nowhere while others waited, and how many had a node then.
     - `resources_checked_until`: when a successful check of minResources expires.
+    - `prospect`: the last check of whether preemption can help, unless the members or minMember have changed since.
     """
 
     members: dict[str, GroupMember] = field(default_factory=dict)
@@ -42,6 +57,7 @@ class Gang:
     last_misfit: tuple[str, int] | None = None
     backoff_until: float = -math.inf
     resources_checked_until: float = -math.inf
+    prospect: Prospect | None = None
 
     def quorum(self, min_member: int, uid: str) -> int:
         """Return how many unfinished members need a node before the member `uid` may be bound.
@@ -110,6 +126,9 @@ class Gangs:
         meta = group.metadata
         key = meta.namespace, meta.name
         before = self.rank(key)
+        resized = old is None or new is None or old.spec.min_member != new.spec.min_member
+        if resized and self._drop_prospect(key):  # The plugins that rejected the members do not watch PodGroups.
+            self._handle.activate(self[key].pending())
         if new is None:
             self._groups.pop(key, None)
         else:
@@ -127,10 +146,21 @@ class Gangs:
         if new is not None:
             self._add(new)
         for key in keys:
+            self._drop_prospect(key)
             if not (self[key].members or self[key].succeeded):
                 del self._gangs[key]
             elif self.rank(key) != before[key]:
                 self.reorder(key)
+
+    def _drop_prospect(self, key: GroupKey) -> bool:
+        """Have the group checked anew. Return whether it was not allowed to preempt, and may be from now on."""
+        gang = self[key]
+        prospect = gang.prospect
+        if prospect is not None and prospect.stands:
+            prospect.asked_again = True
+            return False
+        gang.prospect = None
+        return prospect is not None and bool(prospect.reason)
 
     def _remove(self, member: GroupMember, *, keep_place: bool) -> None:
         gang, uid = self._gangs[member.namespace, member.group], member.uid

@@ -9,8 +9,10 @@ from scheduler import sdk
 from scheduler.contrib.coscheduling.args import CoschedulingArgs
 from scheduler.contrib.coscheduling.gangs import Gang, Gangs, group_of
 from scheduler.contrib.coscheduling.pod_group import POD_GROUPS, GroupKey, PodGroup
+from scheduler.contrib.coscheduling.prospects import Prospects
 from scheduler.contrib.coscheduling.resources import gap_message, resource_gap
 from scheduler.sdk.groups import join_gang, keep_node, set_timer
+from scheduler.sdk.preemption import PreemptionGuard, guard_preemption
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -31,6 +33,7 @@ class Coscheduling(
     sdk.PermitPlugin,
     sdk.EnqueueExtensions,
     sdk.FilterExplainer,
+    PreemptionGuard,
 ):
     """Makes each member wait at Permit until minMember of them have a node."""
 
@@ -46,6 +49,7 @@ class Coscheduling(
         self._groups = handle.watched(POD_GROUPS)
         self._gangs: Gangs = handle.shared.get(self.name) or Gangs(handle)
         handle.shared[self.name] = self._gangs
+        self._prospects = Prospects(handle)
 
     def sort_key(self, pod: PodInfo, enqueued: float) -> tuple[int, bool, float, float, str]:
         """Order by priority, then partly bound groups first, then by the time of the group or pod, then by name."""
@@ -61,6 +65,7 @@ class Coscheduling(
         if (found := self._find(pod)) is None:
             return None
         key, group, gang = found
+        guard_preemption(cycle, self)
         now = self._handle.clock()
         if now < gang.backoff_until:
             return sdk.unresolvable(f"podGroup {'/'.join(key)} failed recently")
@@ -80,6 +85,14 @@ class Coscheduling(
         if cycle.recorder is not None:  # Explanations also get here, with hypothetical nodes.
             gang.resources_checked_until = now + (self._args.permit_waiting_time_seconds or _DEFAULT_CHECK_LIFETIME)
         return None
+
+    def why_not_preempt(self, cycle: Cycle) -> str:
+        """Keep a member from evicting pods if its group would lack its quorum anyway."""
+        if (found := self._find(cycle.pod)) is None:
+            return ""
+        key, group, gang = found
+        quorum = gang.quorum(group.spec.min_member, cycle.pod.uid)
+        return "" if self._assigned(gang) + 1 >= quorum else self._prospects.why_hopeless(cycle, key, gang, quorum)
 
     def post_filter(self, cycle: Cycle) -> sdk.PostFilterResult:
         """Release the nodes that the group holds, unless it has its quorum or nearly so."""

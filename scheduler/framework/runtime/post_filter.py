@@ -7,6 +7,7 @@ import time
 from typing import TYPE_CHECKING
 
 from scheduler.framework.plugin_metrics import POST_FILTER, call_plugin
+from scheduler.framework.preemption_guards import set_scope
 from scheduler.framework.results import PostFilterOutcome as PostFilterOutcome
 from scheduler.framework.status import Code, PluginError, Status
 from scheduler.framework.trace import note
@@ -15,16 +16,19 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from scheduler.framework.cycle import Cycle
-    from scheduler.framework.interface import PostFilterPlugin, PostFilterResult
+    from scheduler.framework.interface import FilterPlugin, PostFilterPlugin, PostFilterResult
 
 log = logging.getLogger(__name__)
 
 
-def run_post_filters(plugins: Sequence[PostFilterPlugin], cycle: Cycle) -> PostFilterOutcome:
+def run_post_filters(
+    plugins: Sequence[PostFilterPlugin], cycle: Cycle, filters: Sequence[FilterPlugin] = ()
+) -> PostFilterOutcome:
     """Run the plugins in order until one succeeds or returns UnschedulableAndUnresolvable.
 
-    An exception ends the run with Error.
+    An exception ends the run with Error. `filters` are all filters of the profile; see `set_scope`.
     """
+    set_scope(cycle, plugins, filters)
     start = time.perf_counter()
     outcome = cycle.post_filter = _run(plugins, cycle)
     seconds = time.perf_counter() - start

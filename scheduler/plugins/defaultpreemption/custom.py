@@ -92,6 +92,14 @@ class PreemptionPlugin(Preemptor, DefaultPreemptionExplainer):
         """Return whether a terminating pod on the nominated node delays further preemption."""
         return pod.priority < cycle.pod.priority
 
+    def may_evict(self, cycle: Cycle, pod: PodInfo) -> bool:
+        """Apply `targets` and `spares`. Override this if they can allow more for a later member of a group."""
+        try:
+            targeted = not self.why_not_eligible(cycle) and self.targets(cycle, pod.namespace, pod.priority)
+            return targeted and not self.spares(cycle, pod)
+        except PluginError:
+            return False
+
     def lowest_priority(self, cycle: Cycle, victims: Sequence[PodInfo]) -> int | None:
         """Search for the lowest priority, from the pod's own, with which it may evict these pods."""
 

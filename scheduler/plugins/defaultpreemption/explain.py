@@ -9,6 +9,7 @@ from scheduler.framework import names
 from scheduler.framework.explain.interface import PreemptionExplainer
 from scheduler.framework.explain.preemption_views import Preemption, PreemptionCandidate, PreemptionRefusal, Victim
 from scheduler.framework.explain.wording import count, listed
+from scheduler.framework.preemption_guards import set_scope
 from scheduler.plugins.defaultpreemption.backoff import BACKING_OFF
 from scheduler.plugins.defaultpreemption.eligibility import NEVER, VICTIM_TERMINATING
 from scheduler.plugins.defaultpreemption.messages import NO_VICTIMS, NOT_HELPFUL
@@ -42,6 +43,7 @@ class DefaultPreemptionExplainer(PreemptionExplainer):
         failure = _failure_before(plugins[0], profile, cycle)
         if failure is not None:
             return Preemption(helps=False, sentence=_not_reached(failure), message=failure.message, not_asked=others)
+        set_scope(cycle, profile.post_filter)
         for plugin in plugins:
             found = plugin.preview(cycle, cycle.rejections)
             if found.candidates or found.errors:

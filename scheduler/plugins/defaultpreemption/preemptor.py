@@ -18,6 +18,7 @@ from scheduler.plugins.defaultpreemption.backoff import BACKING_OFF
 from scheduler.plugins.defaultpreemption.budgets import BudgetSource
 from scheduler.plugins.defaultpreemption.choice import best, cost_of
 from scheduler.plugins.defaultpreemption.preview import PreemptionPreview
+from scheduler.plugins.defaultpreemption.vetoes import apply_guards
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -60,6 +61,10 @@ class Preemptor(PostFilterPlugin):
         """Complete "3 nodes have no ..." in an explanation."""
         return f"pod of a priority below {cycle.pod.priority}"
 
+    def may_evict(self, cycle: Cycle, pod: PodInfo) -> bool:
+        """Return whether the plugin might evict a pod for the cycle's pod, or for another member of its group."""
+        return pod.priority < cycle.pod.priority
+
     def lowest_priority(self, cycle: Cycle, victims: Sequence[PodInfo]) -> int | None:
         """Return a priority with which the pod may evict these pods: the lowest, if its own is too low. Else None."""
         del cycle
@@ -101,6 +106,8 @@ class Preemptor(PostFilterPlugin):
         rows = rejections.rows_with(Code.UNSCHEDULABLE)
         offset = self._offset(len(rows))
         dry_run = self._dry_run(cycle, rejections, np.concatenate((rows[offset:], rows[:offset])), now)
+        if objection := apply_guards(cycle, dry_run, self):
+            return PostFilterResult(unschedulable(self._message(objection)), nominated_node="")
         if dry_run.candidates and self._backoff.applies_to(cycle.pod):
             self._backoff.pause(cycle.pod)
             # Clear the nomination: the pod is not waiting for that node, and must not keep other pods off it.
@@ -125,6 +132,8 @@ class Preemptor(PostFilterPlugin):
         now = time.time()
         rows = rejections.rows_with(Code.UNSCHEDULABLE)
         dry_run = self._dry_run(cycle, rejections, rows, now)
+        if objection := apply_guards(cycle, dry_run, self):
+            return PreemptionPreview(message=self._message(objection), ineligible=objection)
         if dry_run.candidates and self._backoff.applies_to(cycle.pod):
             return PreemptionPreview(message=self._message(BACKING_OFF), ineligible=BACKING_OFF)
         costs = [(cost_of(candidate, now), candidate) for candidate in failures.most_promising(dry_run.candidates)]
