@@ -40,13 +40,13 @@ class AnnotationWriter:
         """
         path = PODS.path(namespace, name)
         try:
-            async with self._slots.slot(Rank.EVENT):
+            async with self._slots.slot(Rank.EVENT, namespace):
                 metadata = (await read_pod(self._session, namespace, name, within=self._within)).metadata
             changed = change(metadata.annotations or {}) if metadata.uid == uid else {}
             if not changed:
                 return False
             body = msgspec.json.encode({"metadata": {"uid": uid, "annotations": changed}})
-            async with self._slots.slot(Rank.EVENT):
+            async with self._slots.slot(Rank.EVENT, namespace):
                 await self._session.request("PATCH", path, body=body, content_type=MERGE_PATCH, within=self._within)
         except ApiError as exc:
             if exc.is_not_found or exc.is_replaced:

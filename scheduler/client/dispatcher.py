@@ -38,11 +38,11 @@ class WriteSettings:
     """Concurrency limits, timeouts and retries of API writes. Times are in seconds.
 
     In a burst, binds are sent in batches of about 30 (`app.pacing`), and their responses are read one or two batches
-    later. By default the API server allows 200 mutating requests in flight.
+    later. By default the API server allows 200 mutating requests in flight. See `Slots` for each namespace's share.
     """
 
     concurrency: int = 192
-    reserved_for_binds: int = 160
+    reserved_for_binds: int = 96
     request_timeout: float = 30.0
     attempts: int = 4
     backoff_base: float = 0.05
@@ -113,18 +113,19 @@ class Dispatcher(Writer):
 
     def bind_soon(self, namespace: str, name: str, uid: str, node: str, told: Callable[[bool], None]) -> bool:
         """Bind a pod without a task; see ``interface.Writer.bind_soon``."""
-        if self._statuses.sending(uid) or not self._slots.take(Rank.BIND):
+        slot = self._slots.slot(Rank.BIND, namespace)
+        if self._statuses.sending(uid) or not slot.take():
             return False
 
         def on_result(bound: bool | None) -> None:
-            self._slots.release()
+            slot.release()
             self._calls.__exit__()
             if bound is None:
                 self._unconfirmed.add(uid)
             told(bound is True)
 
         if not self._binder.begin(namespace, name, uid, node, on_result):
-            self._slots.release()
+            slot.release()
             return False
         self._statuses.bind_begins(uid)
         self._calls.__enter__()
@@ -140,7 +141,7 @@ class Dispatcher(Writer):
             try:
                 # A patch in flight could arrive after the bind and mark the pod as unscheduled.
                 await self._statuses.wait_for_response(uid)
-                async with self._slots.slot(Rank.BIND):
+                async with self._slots.slot(Rank.BIND, namespace):
                     sent = True
                     await self._binder.bind(namespace, name, uid, node, lost=lost)
             except BaseException as exc:
@@ -173,7 +174,8 @@ class Dispatcher(Writer):
     ) -> bool:
         """Set a pod's condition; see ``interface.Writer.set_pod_condition``."""
         body = StatusPatch.of(namespace, name, uid, [condition], None).body(present)
-        return await self._unless_gone(lambda: self._statuses.repeat(PODS.path(namespace, name, "status"), body))
+        path = PODS.path(namespace, name, "status")
+        return await self._unless_gone(namespace, lambda: self._statuses.repeat(path, body))
 
     async def delete_pod(self, namespace: str, name: str, uid: str) -> bool:
         """Delete a pod; see ``interface.Writer.delete_pod``."""
@@ -181,14 +183,14 @@ class Dispatcher(Writer):
         within = self._settings.request_timeout
         # No retry, as in kube-scheduler: after a failure, the preemptor gets another scheduling attempt.
         return await self._unless_gone(
-            lambda: self._session.request("DELETE", PODS.path(namespace, name), body=body, within=within)
+            namespace, lambda: self._session.request("DELETE", PODS.path(namespace, name), body=body, within=within)
         )
 
-    async def _unless_gone(self, write: Callable[[], Awaitable[object]]) -> bool:
+    async def _unless_gone(self, namespace: str, write: Callable[[], Awaitable[object]]) -> bool:
         """Send a write for a pod. Return False if the pod was deleted or replaced."""
         with self._calls:
             try:
-                async with self._slots.slot(Rank.DELETE):
+                async with self._slots.slot(Rank.DELETE, namespace):
                     await write()
             except ApiError as exc:
                 if exc.is_not_found or exc.is_replaced:
@@ -201,7 +203,7 @@ class Dispatcher(Writer):
         method = request.method
         path = request.resource.path(request.namespace, "" if method == "POST" else request.name, request.subresource)
         with self._calls:
-            async with self._slots.slot(Rank.STATUS):
+            async with self._slots.slot(Rank.STATUS, request.namespace):
                 try:
                     response = await self._session.request(
                         method,
@@ -232,14 +234,15 @@ class Dispatcher(Writer):
 
     async def update_volume(self, volume: PersistentVolume) -> PersistentVolume:
         """Reserve a volume; see ``interface.Writer.update_volume``."""
+        claim = volume.spec.claim_ref  # The write counts against the namespace that asked for it.
         with self._calls:
-            async with self._slots.slot(Rank.BIND):
+            async with self._slots.slot(Rank.BIND, claim.namespace if claim else ""):
                 return await self._volumes.update_volume(volume)
 
     async def update_claim(self, claim: PersistentVolumeClaim) -> PersistentVolumeClaim:
         """Annotate a claim; see ``interface.Writer.update_claim``."""
         with self._calls:
-            async with self._slots.slot(Rank.BIND):
+            async with self._slots.slot(Rank.BIND, claim.metadata.namespace):
                 return await self._volumes.update_claim(claim)
 
     async def annotate_pod(

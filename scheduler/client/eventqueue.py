@@ -18,7 +18,9 @@ _RELEASE_DELAY: Final = 0.3
 
 
 class EventQueue:
-    """A FIFO queue of events, each marked as a create or a patch. Only an event's latest state is stored.
+    """A queue of events, each marked as a create or a patch. Only an event's latest state is stored.
+
+    Namespaces take turns, and the events of each are in FIFO order.
 
     While the queue is held, events are released in batches: after `patience` seconds, or once `most` have accumulated.
     A `patience` of 0 disables holding. `ready` is called with the number of events that have become available.
@@ -28,7 +30,8 @@ class EventQueue:
         self._max_delay = patience
         self._max_held = most
         self._ready = ready
-        self._waiting: OrderedDict[tuple[str, str], tuple[Event, bool]] = OrderedDict()
+        self._waiting: OrderedDict[str, OrderedDict[str, tuple[Event, bool]]] = OrderedDict()
+        self._size = 0
         self._held = False
         self._due = 0
         self._delay_timer: asyncio.TimerHandle | None = None
@@ -36,29 +39,52 @@ class EventQueue:
 
     def put(self, event: Event, *, patch: bool) -> bool:
         """Add an event. Return False if it replaced an older queued state of the same event."""
-        key = event.namespace, event.name
-        older = self._waiting.get(key)
+        events = self._waiting.get(event.namespace)
+        if events is None:
+            events = self._waiting[event.namespace] = OrderedDict()
+        older = events.get(event.name)
         if older is not None:
-            self._waiting[key] = event, older[1]
+            events[event.name] = event, older[1]
             return False
-        self._waiting[key] = event, patch
+        events[event.name] = event, patch
+        self._size += 1
         if not self._held:
             self._ready(1)
-        elif len(self._waiting) - self._due >= self._max_held:
+        elif self._size - self._due >= self._max_held:
             self._release_queued()
         elif self._delay_timer is None:
             self._delay_timer = asyncio.get_running_loop().call_later(self._max_delay, self._release_queued)
         return True
 
-    def take(self) -> tuple[Event, bool] | None:
-        """Pop the next event and whether it is a patch. Return None if no event is available."""
-        if not self._waiting:
+    def take(self, admits: Callable[[str], bool] = lambda _namespace: True) -> tuple[Event, bool] | None:
+        """Pop the next event of a namespace that `admits` accepts, and whether it is a patch; or return None."""
+        if self._held and not self._due:
+            return None
+        namespace = next(filter(admits, self._waiting), None)
+        if namespace is None:
             return None
         if self._held:
-            if not self._due:
-                return None
             self._due -= 1
-        return self._waiting.popitem(last=False)[1]
+        events = self._waiting[namespace]
+        self._size -= 1
+        if len(events) == 1:
+            del self._waiting[namespace]
+        else:
+            self._waiting.move_to_end(namespace)
+        return events.popitem(last=False)[1]
+
+    def displace(self, namespace: str) -> bool:
+        """Drop the newest event of the longest backlog, to make room for one of `namespace`.
+
+        Returns False, and drops nothing, unless that backlog stays the longer one.
+        """
+        longest = max(self._waiting.values(), key=len, default=None)
+        if longest is None or len(longest) <= len(self._waiting.get(namespace, ())) + 1:
+            return False
+        longest.popitem()
+        self._size -= 1
+        self._due = min(self._due, self._size)
+        return True
 
     def hold(self) -> None:
         """Start delaying events."""
@@ -80,12 +106,12 @@ class EventQueue:
         self._release_timer = self._delay_timer = None
         self._held, self._due = False, 0
         if self._waiting:
-            self._ready(len(self._waiting))
+            self._ready(self._size)
 
     def _release_queued(self) -> None:
         """Release the queued events, and keep delaying new ones."""
         if self._delay_timer is not None:
             self._delay_timer.cancel()
             self._delay_timer = None
-        self._due = len(self._waiting)
+        self._due = self._size
         self._ready(self._due)

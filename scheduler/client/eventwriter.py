@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
     from scheduler.api.objects import ObjectReference
     from scheduler.client.interface import Event, EventSeries
-    from scheduler.client.slots import Slots
+    from scheduler.client.slots import Slot, Slots
     from scheduler.client.transport.http1 import HttpResponse
     from scheduler.client.transport.session import Session
 
@@ -100,8 +100,8 @@ def series_patch(event: Event) -> bytes:
     return msgspec.json.encode({"series": event.series})
 
 
-_MAX_IN_FLIGHT: Final = 32
-"""The maximum number of events in flight without a task. Each response starts the next write."""
+_MAX_IN_FLIGHT: Final = 64
+"""The maximum number of events being written. `Slots` gives one namespace at most half of them by default."""
 _MIN_ERROR_STATUS: Final = 300
 _UNAUTHORIZED: Final = 401
 _TOO_MANY_REQUESTS: Final = 429
@@ -129,9 +129,13 @@ class EventWriter:
         self._on_dropped = on_dropped
         self._on_sent = on_sent
         self._rng = rng
-        self._queue = EventQueue(patience=settings.patience, most=settings.waiting // 2, ready=self._begin)
+        self._queue = EventQueue(
+            patience=settings.patience, most=settings.waiting // 2, ready=lambda _events: self._write_available()
+        )
         self._pending = 0
         self._in_flight = 0
+        self._writing: dict[str, int] = {}
+        """By namespace, the events in flight or waiting for a slot. A pause before a retry does not count."""
         self._all_done = asyncio.Event()
         self._all_done.set()
         self._workers: set[asyncio.Task[None]] = set()
@@ -171,39 +175,47 @@ class EventWriter:
 
     def _submit(self, event: Event, *, patch: bool) -> None:
         if self._closing or self._pending >= self._settings.waiting:
-            self._drop()
-            return
+            self._drop()  # this event, or one that it displaces
+            if self._closing or not self._queue.displace(event.namespace):
+                return
+            self._pending -= 1
         self._pending += 1
         self._all_done.clear()
         if not self._queue.put(event, patch=patch):
             self._end()
 
-    def _begin(self, events: int) -> None:
-        """Start writing up to `events` queued events."""
-        for _ in range(min(events, _MAX_IN_FLIGHT)):
-            self._write_next()
+    def _write_available(self) -> None:
+        """Start writing the queued events for which there is room."""
+        while self._in_flight < _MAX_IN_FLIGHT and (found := self._queue.take(self._admits)):
+            event, patch = found
+            self._count(event, 1)
+            slot = self._slots.slot(Rank.EVENT, event.namespace)
+            if not slot.take() or patch or not self._try_send(event, slot):
+                self._start_worker(event, slot, patch=patch)
 
-    def _write_next(self) -> None:
-        """Start writing the next available event, if any."""
-        found = self._queue.take() if self._in_flight < _MAX_IN_FLIGHT else None
-        if found is None:
-            return
-        event, patch = found
-        if patch or not self._try_send(event):
-            self._start_worker(event, patch=patch)
+    def _admits(self, namespace: str) -> bool:
+        """Return whether a namespace may start a write. Its first may wait for a slot, and then starts the next."""
+        return namespace not in self._writing or self._slots.has_room(Rank.EVENT, namespace)
 
-    def _start_worker(self, event: Event, *, patch: bool) -> None:
-        worker = asyncio.create_task(self._work(event, patch=patch))
+    def _count(self, event: Event, change: int) -> None:
+        """Count the start or the end of an attempt."""
+        self._in_flight += change
+        if writing := self._writing.pop(event.namespace, 0) + change:
+            self._writing[event.namespace] = writing
+
+    def _start_worker(self, event: Event, slot: Slot, *, patch: bool) -> None:
+        worker = asyncio.create_task(self._work(event, slot, patch=patch))
         self._workers.add(worker)
         worker.add_done_callback(self._workers.discard)
 
-    async def _work(self, event: Event, *, patch: bool) -> None:
-        """Write an event with retries, then start the next one."""
+    async def _work(self, event: Event, slot: Slot, *, patch: bool) -> None:
+        """Write an event with retries, then start the next ones."""
         try:
-            await self._write(event, patch=patch)
+            await self._write(event, slot, patch=patch)
         finally:
+            self._count(event, -1)
             self._end()
-        self._write_next()
+        self._write_available()
 
     def _end(self) -> None:
         """Count a pending event as finished."""
@@ -211,25 +223,25 @@ class EventWriter:
         if not self._pending:
             self._all_done.set()
 
-    def _try_send(self, event: Event) -> bool:
-        """Send an event without a task. Return False if it cannot be sent immediately."""
+    def _try_send(self, event: Event, slot: Slot) -> bool:
+        """Send an event that holds `slot` without a task. Return False if it cannot be sent immediately."""
 
         def on_response(response: HttpResponse | None) -> None:
-            self._in_flight -= 1
             if response is None or response.status in (_UNAUTHORIZED, _TOO_MANY_REQUESTS):
-                self._start_worker(event, patch=False)
+                self._start_worker(event, slot, patch=False)
                 return
             if response.status >= _MIN_ERROR_STATUS:
                 self._rejected(
                     event, error_from_status(response.body, status=response.status, method="POST", path=path)
                 )
+            slot.release()
+            self._count(event, -1)
             self._end()
-            self._write_next()
+            self._write_available()
 
         path, within = _collection(event), self._settings.request_timeout
         if not self._session.begin("POST", path, body=event_body(event), heard=on_response, within=within):
             return False
-        self._in_flight += 1
         self._on_sent()
         return True
 
@@ -238,10 +250,10 @@ class EventWriter:
         if self._on_dropped is not None:
             self._on_dropped()
 
-    async def _write(self, event: Event, *, patch: bool) -> None:
+    async def _write(self, event: Event, slot: Slot, *, patch: bool) -> None:
         for attempt in range(1, self._settings.attempts + 1):
             try:
-                async with self._slots.slot(Rank.EVENT):
+                async with slot:
                     await self._send(event, patch=patch)
                 return
             except ApiError as exc:
@@ -255,9 +267,17 @@ class EventWriter:
                 log.warning("event %s can't be written, attempt %d: %s", event.name, attempt, exc)
             if self._closing or attempt == self._settings.attempts:
                 break
-            self._write_next()  # other events need not wait for this retry
-            await asyncio.sleep(self._settings.pause * (1.0 + 0.25 * self._rng.random()))
+            await self._pause(event)
         self._drop()
+
+    async def _pause(self, event: Event) -> None:
+        """Wait before a retry, and let other events go meanwhile."""
+        self._count(event, -1)
+        try:
+            self._write_available()
+            await asyncio.sleep(self._settings.pause * (1.0 + 0.25 * self._rng.random()))
+        finally:
+            self._count(event, 1)
 
     def _rejected(self, event: Event, error: ApiError) -> None:
         level = logging.DEBUG if error.already_exists else logging.ERROR

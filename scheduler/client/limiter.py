@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import asyncio
+from collections import deque
 
 __all__ = ["RateLimiter"]
 
 
 class RateLimiter:
-    """A FIFO token bucket that holds ``burst`` tokens and refills at ``qps`` per second.
+    """A token bucket that holds ``burst`` tokens and refills at ``qps`` per second.
 
     ``qps`` must be positive. Use ``RateLimiter.of`` if the limit may be disabled.
     """
@@ -18,6 +19,8 @@ class RateLimiter:
         self._burst = float(max(burst, 1))
         self._tokens = self._burst
         self._stamp: float | None = None
+        self._waiting: dict[str, deque[asyncio.Future[None]]] = {}
+        """The waiters of each flow, with the flows in the order of their turns."""
 
     @classmethod
     def of(cls, qps: float, burst: int) -> RateLimiter | None:
@@ -42,6 +45,29 @@ class RateLimiter:
     def refund(self) -> None:
         """Return a token that was not used."""
         self._tokens += 1.0
+
+    async def wait(self, flow: str) -> None:
+        """Wait for a token. Flows take turns, so one flow's backlog delays another by one token at most."""
+        loop = asyncio.get_running_loop()
+        delay = self.reserve(loop.time())
+        if delay > 0:
+            waiter = loop.create_future()
+            self._waiting.setdefault(flow, deque()).append(waiter)
+            loop.call_later(delay, self._grant)
+            await waiter
+
+    def _grant(self) -> None:
+        """Give a reserved token that has become available to the next waiter, whichever waiter reserved it."""
+        while self._waiting:
+            flow = next(iter(self._waiting))
+            waiters = self._waiting.pop(flow)
+            waiter = waiters.popleft()
+            if waiters:
+                self._waiting[flow] = waiters
+            if not waiter.cancelled():
+                waiter.set_result(None)
+                return
+        self.refund()
 
     async def pause(self, delay: float) -> None:
         """Wait for a reserved token. Cancellation returns the token to the bucket."""

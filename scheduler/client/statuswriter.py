@@ -143,8 +143,8 @@ class StatusWriter:
     async def _write(self, uid: str) -> None:
         """Send the pod's queued patches, taking a slot for each, until none is left."""
         try:
-            while uid in self._waiting:
-                async with self._slots.slot(Rank.STATUS):
+            while queued := self._waiting.get(uid):
+                async with self._slots.slot(Rank.STATUS, queued.namespace):
                     patch = self._waiting.pop(uid, None)
                     if patch is not None:  # None if a bind has started meanwhile
                         await self._send(patch)

@@ -340,11 +340,13 @@ class TestBindWithoutATask:
         gate.set()
         assert await dispatcher.drain(5)
 
-    async def test_a_hundred_can_be_under_way(self, server, direct):
+    async def test_a_hundred_can_be_under_way_once_binds_have_been_prompt(self, server, direct, monkeypatch):
         """A round of a burst sends some thirty, and those of the rounds before are answered meanwhile."""
         server.on("POST", POD + "/binding", OK)
+        monkeypatch.setattr("scheduler.client.slots._TICK", 3600.0)  # a busy machine must not look like a stall
         dispatcher = Dispatcher(direct)
         heard = asyncio.Queue()
+        await asyncio.gather(*(dispatcher.bind("ns", "a", f"first-{n}", "n1") for n in range(250)))
         assert all(dispatcher.bind_soon("ns", "a", f"uid-{n}", "n1", heard.put_nowait) for n in range(100))
         assert all([await heard.get() for _ in range(100)])
 

@@ -109,3 +109,12 @@ async def test_an_event_that_is_repeated_while_it_waits_is_written_once():
     assert queue.take() == (event("a", count=2), False)
     assert queue.take() == (event("b", count=3), True)
     assert queue.take() is None
+
+
+async def test_namespaces_take_turns_and_one_that_is_not_admitted_is_skipped():
+    queue = EventQueue(patience=5.0, most=100, ready=lambda events: None)
+    for name in ("a1", "a2", "a3", "b1", "b2", "c1"):
+        queue.put(event(name, namespace=name[0]), patch=False)
+    assert [queue.take()[0].name for _ in range(3)] == ["a1", "b1", "c1"]
+    assert queue.take(lambda namespace: namespace != "a")[0].name == "b2"
+    assert queue.take(lambda namespace: namespace != "a") is None

@@ -18,11 +18,11 @@ EVENTS = "/apis/events.k8s.io/v1/namespaces/ns/events"
 OK = reply({}, 201)
 
 
-def event(name="a.1", count=None):
+def event(name="a.1", count=None, namespace="ns"):
     series = EventSeries(count=count, last_observed_time="2027-01-15T08:00:00.000000Z") if count else None
     return Event(
         name=name,
-        namespace="ns",
+        namespace=namespace,
         event_time="2027-01-15T08:00:00.000000Z",
         reporting_controller="berth",
         reporting_instance="berth-host",
@@ -129,6 +129,18 @@ async def test_more_than_may_wait_are_dropped_and_counted(server, session):
     assert len(server.requests) == 3
 
 
+async def test_a_namespace_that_fills_the_backlog_loses_its_own_events(server, writer, eventually):
+    other = EVENTS.replace("/ns/", "/other/")
+    server.on("POST", EVENTS, OK)
+    server.on("POST", other, OK)
+    events = writer(waiting=10)
+    for number in range(12):
+        events.create_event(event(f"a.{number}"))
+    events.create_event(event("b.1", namespace="other"))
+    assert await events.drain(5)
+    assert (len(server.seen("POST", EVENTS)), len(server.seen("POST", other)), events.dropped) == (9, 1, 3)
+
+
 async def test_draining_gives_up_what_does_not_get_through(server, writer):
     gate = asyncio.Event()
     server.on("POST", EVENTS, gated(gate, OK))
@@ -152,7 +164,7 @@ class TestWithoutATask:
         events = writer(on_sent=lambda: sent.append(1))
         for number in range(100):
             events.create_event(event(f"a.{number}"))
-        assert len(sent) == 32
+        assert len(sent) == 2  # one for each slot
         gate.set()
         assert await events.drain(5)
         assert len(sent) == len({request.body["metadata"]["name"] for request in server.requests}) == 100

@@ -75,7 +75,7 @@ async def http2(lease):
 async def test_writes_of_every_kind_that_wait_for_slots_and_the_limiter(server, lease, monkeypatch, window, sent):
     server.on("GET", POD, reply(pod("a", 1)))
     monkeypatch.setattr(RateLimiter, "reserve", lambda self, now: 0.01)
-    monkeypatch.setattr(RateLimiter, "pause", lease.after(RateLimiter.pause, window))
+    monkeypatch.setattr(RateLimiter, "wait", lease.after(RateLimiter.wait, window))
     async with Session(server.connection, fence=lease.fence) as session:
         writer = Dispatcher(session, settings=WriteSettings(concurrency=4, reserved_for_binds=0))
         writer.patch_pod_status("ns", "b", "uid-b", conditions=[CONDITION])

@@ -43,3 +43,25 @@ def test_a_token_is_taken_only_if_it_is_there():
     assert limiter.take(0.1)
     limiter.refund()
     assert limiter.take(0.1)
+
+
+async def served_at(limiter, flow):
+    await limiter.wait(flow)
+    return asyncio.get_running_loop().time()
+
+
+@pytest.mark.looptime
+async def test_flows_take_turns_at_the_same_total_rate():
+    limiter = RateLimiter(qps=1, burst=1)
+    assert await asyncio.gather(*(served_at(limiter, flow) for flow in "aaaaabb")) == [0, 1, 3, 5, 6, 2, 4]
+
+
+@pytest.mark.looptime
+async def test_the_token_of_a_cancelled_waiter_goes_to_the_next_or_back():
+    limiter = RateLimiter(qps=1, burst=1)
+    first, cancelled, last = (asyncio.create_task(served_at(limiter, "a")) for _ in range(3))
+    await first
+    cancelled.cancel()
+    assert await last == 1
+    await asyncio.sleep(1.5)
+    assert limiter.take(2.5)

@@ -53,7 +53,10 @@ def answer(stream: int, body: bytes = b"ok", block: bytes = OK) -> bytes:
 
 
 class Http2Server:
-    """Answers each request with its body, or with its header block; `requests` is how many there were."""
+    """Answers each request with its body, or with its header block; `requests` is how many there were.
+
+    A request whose header block contains `hangs` gets no answer, and counts in `hung` instead.
+    """
 
     def __init__(self, certificate: trustme.LeafCert) -> None:
         self._tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
@@ -61,6 +64,8 @@ class Http2Server:
         self._tls.set_alpn_protocols(["h2"])
         self.connections = 0
         self.requests = 0
+        self.hangs: bytes | None = None
+        self.hung = 0
         self._writers: list[asyncio.StreamWriter] = []
 
     async def __aenter__(self) -> Self:
@@ -83,13 +88,17 @@ class Http2Server:
             await reader.readexactly(24)
             writer.write(settings(streams=100))
             bodies: dict[int, bytes] = {}
+            hanging: set[int] = set()
             while True:
                 head = await reader.readexactly(9)
                 payload = await reader.readexactly(int.from_bytes(head[:3], "big"))
                 kind, flags, stream = head[3], head[4], int.from_bytes(head[5:9], "big")
+                if kind == frames.HEADERS and self.hangs and self.hangs in payload:
+                    hanging.add(stream)
+                    self.hung += 1
                 if kind == frames.DATA and payload:
                     bodies[stream] = bodies.get(stream, b"") + payload
                     writer.write(frames.window_update(0, len(payload)))
-                if kind in (frames.HEADERS, frames.DATA) and flags & frames.END_STREAM:
+                if kind in (frames.HEADERS, frames.DATA) and flags & frames.END_STREAM and stream not in hanging:
                     self.requests += 1
                     writer.write(answer(stream, bodies.pop(stream, payload)))

@@ -84,6 +84,11 @@ class Http2Connection(asyncio.BufferedProtocol):
         """Whether another request may be sent."""
         return self.transport is not None and not self._draining and not self.transport.is_closing()
 
+    @property
+    def full(self) -> bool:
+        """Whether the server's limit on concurrent streams is reached."""
+        return len(self._streams) >= self._max_streams
+
     def idle(self, now: float) -> float:
         """Return the seconds since data was last received, or 0 while requests are in flight."""
         return 0.0 if self._streams else now - self._alive.received_at
@@ -96,7 +101,7 @@ class Http2Connection(asyncio.BufferedProtocol):
         Raises PermitExpiredError, BindAbortedError, UnprocessedError, StaleError, TransportError or TimeoutError.
         """
         deadline = self._loop.time() + within
-        if len(self._streams) >= self._max_streams:
+        if self.full:
             await self._wait_for_stream(within)
         if not self.usable:
             raise UnprocessedError("the connection is being closed")
@@ -121,7 +126,7 @@ class Http2Connection(asyncio.BufferedProtocol):
         permit: Permit | None = None,
     ) -> bool:
         """Send a request, or return False if no stream is free. `heard` gets the response, or None on failure."""
-        if len(self._streams) >= self._max_streams or not self.usable:
+        if self.full or not self.usable:
             return False
         self._begin(before, body, self._loop.time() + within, Listener(heard), permit)
         return True
@@ -137,7 +142,7 @@ class Http2Connection(asyncio.BufferedProtocol):
         """Wait until another stream can be opened."""
         try:
             async with asyncio.timeout(within):
-                while len(self._streams) >= self._max_streams and self.usable:
+                while self.full and self.usable:
                     waiter = self._loop.create_future()
                     self._waiting.append(waiter)
                     await waiter

@@ -1,4 +1,4 @@
-"""Multiplexes all requests to one server over a single HTTP/2 connection."""
+"""Multiplexes the requests to one server over as few HTTP/2 connections as possible."""
 
 from __future__ import annotations
 
@@ -23,13 +23,19 @@ __all__ = ["Multiplexer"]
 _IMMEDIATE_ATTEMPTS: Final = 5
 _PAUSE: Final = 0.1
 _MAX_CACHED_FIELDS: Final = 64
+#: kube-apiserver allows 100 streams per connection, so these carry every write that has a slot, and the lists.
+_MAX_CONNECTIONS: Final = 4
+#: Seconds to open a further connection, and between failed tries. Requests can use the full ones instead.
+_ADD_TIMEOUT: Final = 1.0
+_ADD_INTERVAL: Final = 10.0
 
 
 class Multiplexer:
     """Sends requests over one connection, and replaces it when it becomes unusable.
 
-    `connect` opens a connection within the given seconds, or raises ConnectError. A connection that has received
-    nothing for `longest_idle` seconds is replaced.
+    If all its streams are in use, another one is opened, so that requests that hang do not block the others. `connect`
+    opens a connection within the given seconds, or raises ConnectError. A connection that has received nothing for
+    `longest_idle` seconds is replaced.
     """
 
     def __init__(
@@ -46,7 +52,8 @@ class Multiplexer:
         self._headers = dict(headers)
         self._repeatable = repeatable
         self._longest_idle = longest_idle
-        self._connection: Http2Connection | None = None
+        self._connections: list[Http2Connection] = []
+        self._may_add_at = 0.0
         self._connecting = asyncio.Lock()
         self._declined = False
         self._fields: dict[tuple[str, tuple[tuple[str, str], ...]], tuple[bytes, bytes]] = {}
@@ -72,12 +79,9 @@ class Multiplexer:
         deadline = clock() + within
         attempts = 0
         while True:
-            connection = self._connection
-            now = clock()
-            if connection is None or not connection.usable or connection.idle(now) > self._longest_idle:
-                connection = await self._reconnect(deadline)
-                if connection is None:
-                    return await otherwise()
+            connection = self._with_free_stream(clock()) or await self._find_connection(deadline)
+            if connection is None:
+                return await otherwise()
             try:
                 return await connection.exchange(block, body, deadline - clock(), permit)
             except UnprocessedError as exc:
@@ -105,40 +109,60 @@ class Multiplexer:
 
         `heard` is called with the response, or with None if the outcome is unknown.
         """
-        connection = self._connection
-        if connection is None or connection.idle(asyncio.get_running_loop().time()) > self._longest_idle:
+        connection = self._with_free_stream(asyncio.get_running_loop().time())
+        if connection is None:
             return False
         before, after = self._cached_fields(method, headers)
         return connection.begin(before + path_field(path) + after, body, within, heard, permit)
 
     def retire(self) -> None:
-        """Send further requests over a new connection. Those in flight finish on the old one."""
-        if self._connection is not None:
-            self._connection.retire()
+        """Send further requests over new connections. Those in flight finish on the old ones."""
+        for connection in self._connections:
+            connection.retire()
 
     def close(self) -> None:
-        """Close the connection."""
-        if self._connection is not None:
-            self._connection.close()
+        """Close the connections."""
+        for connection in self._connections:
+            connection.close()
 
-    async def _reconnect(self, deadline: float) -> Http2Connection | None:
+    def _with_free_stream(self, now: float) -> Http2Connection | None:
+        for connection in self._connections:
+            if not connection.full and self._is_current(connection, now):
+                return connection
+        return None
+
+    def _is_current(self, connection: Http2Connection, now: float) -> bool:
+        return connection.usable and connection.idle(now) <= self._longest_idle
+
+    async def _find_connection(self, deadline: float) -> Http2Connection | None:
+        """Return a connection for a request, if possible with a free stream. Return None if HTTP/2 is declined."""
         async with acquired_by(self._connecting, deadline):
             if self._declined:
                 return None
             now = asyncio.get_running_loop().time()
-            old = self._connection
-            if old is not None:
-                if old.usable and old.idle(now) <= self._longest_idle:
-                    return old  # another request has already reconnected
+            if (connection := self._with_free_stream(now)) is not None:
+                return connection  # another request has connected meanwhile
+            for old in [one for one in self._connections if not self._is_current(one, now)]:
+                self._connections.remove(old)
                 if old.idle(now):  # otherwise it has requests in flight, and closes after the last one
                     old.close()
-            connection = await self._connect(deadline - now)
-            if not connection.agreed:
-                connection.close()
-                self._declined = True
-                return None
-            self._connection = connection
-            return connection
+            if not self._connections:
+                return await self._add_connection(deadline - now)
+            if len(self._connections) < _MAX_CONNECTIONS and now >= self._may_add_at:
+                try:
+                    return await self._add_connection(min(deadline - now, _ADD_TIMEOUT))
+                except ConnectError:
+                    self._may_add_at = now + _ADD_INTERVAL
+            return self._connections[-1]
+
+    async def _add_connection(self, within: float) -> Http2Connection | None:
+        connection = await self._connect(within)
+        if not connection.agreed:
+            connection.close()
+            self._declined = True
+            return None
+        self._connections.append(connection)
+        return connection
 
     def _cached_fields(self, method: str, headers: Mapping[str, str]) -> tuple[bytes, bytes]:
         key = (method, tuple(headers.items()))

@@ -1,6 +1,6 @@
 """The connection pool for the API server.
 
-Requests share one HTTP/2 connection if the server supports it, and use persistent HTTP/1.1 connections otherwise. Each
+Requests share HTTP/2 connections if the server supports that, and use persistent HTTP/1.1 connections otherwise. Each
 watch has its own connection. The pool implements only what the API server needs, at a fraction of a general HTTP
 client's CPU cost.
 """
@@ -146,7 +146,7 @@ class _Connection(asyncio.BufferedProtocol):
 class ConnectionPool:
     """Holds up to `limit` request connections to one server, and adds `headers` to each request.
 
-    `multiplexed` is a TLS context that offers HTTP/2; if the server accepts, all requests share one connection. A
+    `multiplexed` is a TLS context that offers HTTP/2; if the server accepts, requests share connections. A
     `dialer` replaces the one built from the TLS arguments. Use the pool only on the event loop that created it.
     """
 

@@ -87,7 +87,7 @@ class Session:
         *,
         qps: float = 50.0,
         burst: int = 100,
-        connections: int = 128,
+        connections: int = 256,
         observer: Observer | None = None,
         rng: random.Random | None = None,
         fence: WriteFence | None = None,
@@ -155,7 +155,7 @@ class Session:
         while True:
             if fence is not None:
                 fence.check()
-            await self._throttle(method)
+            await self._throttle(method, path)
             response = await self._authorized(method, path, send)
             if response.status < _MIN_ERROR_STATUS:
                 return response.body
@@ -244,12 +244,14 @@ class Session:
         """Return the fence for a write. An obstacle is checked through a permit, so it always needs one."""
         return self._fence or (None if obstacle is None else self._open_fence)
 
-    async def _throttle(self, method: str) -> None:
-        """Wait for the client-side rate limit."""
+    async def _throttle(self, method: str, path: str) -> None:
+        """Wait for the client-side rate limit, which namespaces share equally."""
         if self._limiter is not None:
-            delay = self._limiter.reserve(asyncio.get_running_loop().time())
-            if delay > 0:
-                await self._limiter.pause(delay)
+            clock = asyncio.get_running_loop().time
+            started, delay = clock(), 0.0
+            if not self._limiter.take(started):
+                await self._limiter.wait(path.partition("/namespaces/")[2].partition("/")[0])
+                delay = clock() - started
             self._observer.request_throttled(method=method, host=self._host, seconds=delay)
 
     async def _authorized(self, method: str, path: str, send: Callable[[Mapping[str, str]], Awaitable[A]]) -> A:

@@ -19,6 +19,7 @@ class Connection:
         self.outcomes = list(outcomes) or [HttpResponse(200, b"ok")]
         self.agreed = agreed
         self.usable = True
+        self.full = False
         self.silence = silence
         self.closed = False
         self.requests = []
@@ -169,6 +170,29 @@ async def test_a_connection_with_requests_under_way_is_left_to_end():
     busy.usable = False
     await sender.send()
     assert not busy.closed
+
+
+async def test_a_full_connection_gets_company_up_to_a_limit():
+    sender = Sender(*(Connection() for _ in range(5)))
+    for _ in range(5):
+        await sender.send()
+        sender.made[-1].full = True
+    assert [len(one.requests) for one in sender.made] == [1, 1, 1, 2]
+    sender.made[0].full = False
+    await sender.send()
+    assert len(sender.made[0].requests) == 2
+
+
+async def test_a_full_connection_is_used_if_no_other_can_be_opened():
+    async def refuse(within):
+        tries.append(within)
+        raise ConnectError("refused")
+
+    sender, tries = Sender(Connection()), []
+    await sender.send()
+    sender.made[0].full, sender.multiplexer._connect = True, refuse
+    assert [(await sender.send()).body for _ in range(3)] == [b"ok"] * 3
+    assert tries == [1.0]
 
 
 async def test_closing_ends_the_connection():
