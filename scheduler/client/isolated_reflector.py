@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from typing import TYPE_CHECKING, Final
 
 from scheduler.client.kinds import CRD_FIX, RBAC_FIX, T
@@ -13,12 +14,15 @@ if TYPE_CHECKING:
 
 _FIXES: Final = {403: RBAC_FIX, 404: CRD_FIX}
 _RETRY_CAP: Final = 10.0
+_PATIENCE: Final = 5.0
+"""Seconds until a list that has delivered nothing counts as failing, as when a conversion webhook hangs."""
 
 
 class IsolatedReflector(Reflector[T]):
     """Reports a failing list or watch in `Informer.error`, so that it delays neither startup nor other profiles."""
 
     _closed = False
+    _silent = False
 
     def close(self) -> None:
         """Release the callers of `relist`, because `run` is being cancelled."""
@@ -27,8 +31,33 @@ class IsolatedReflector(Reflector[T]):
 
     async def relist(self) -> None:
         """Return once a new list is applied or rejected, or the reflector is closed."""
-        if not self._closed:
+        if self._silent:  # The error is reported already, and stays until a list is applied.
+            self._request_relist()
+        elif not self._closed:
             await super().relist()
+
+    async def _attempt(self) -> float:
+        if self._version:
+            return await super()._attempt()
+        timer = asyncio.get_running_loop().call_later(_PATIENCE, self._check_silence, self._received)
+        try:
+            return await super()._attempt()
+        finally:
+            timer.cancel()
+
+    def _check_silence(self, received: int) -> None:
+        """Report a list that has delivered nothing so far. It continues, and clears the error if it succeeds."""
+        if not self._version and self._received == received and not self._silent:
+            self._silent = True
+            self._unavailable(f"the list has had no result for {_PATIENCE:g} s")
+
+    def _end_list(self, version: str) -> None:
+        self._silent = False
+        super()._end_list(version)
+
+    def _delay_before_plain_list(self, error: Exception) -> float:  # noqa: ARG002
+        """Return 0. The Retry-After of a watch cache that cannot start is up to 30 s, and a plain list bypasses it."""
+        return 0.0
 
     def _handle_api_error(self, error: ApiError) -> float:
         fix = _FIXES.get(error.status)

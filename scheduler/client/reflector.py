@@ -112,6 +112,7 @@ class Reflector(Generic[T]):
         self._reconnect_backoff = Backoff(self._settings.backoff_base, reconnect_cap, rng=self._rng)
         self._version = ""
         self._streamed_list = True
+        self._received = 0
         self._empty = 0
         self._expiries = 0
         self._garbage_at: str | None = None
@@ -143,9 +144,7 @@ class Reflector(Generic[T]):
 
     async def relist(self) -> None:
         """Abandon the current request or backoff, and return once a list started after this call is applied."""
-        self._relist_requested = True
-        self._listed.clear()
-        self._interrupt()
+        self._request_relist()
         await self._listed.wait()
 
     def reconnect(self) -> None:
@@ -167,6 +166,11 @@ class Reflector(Generic[T]):
                     raise
             finally:
                 self._interruption = None
+
+    def _request_relist(self) -> None:
+        self._relist_requested = True
+        self._listed.clear()
+        self._interrupt()
 
     def _interrupt(self, after: float = 0.0) -> None:
         """Cancel the current attempt in ``after`` seconds, unless it is due to be cancelled sooner."""
@@ -214,7 +218,7 @@ class Reflector(Generic[T]):
         if not self._version and self._streamed_list:
             self._streamed_list = False
             log.debug("streamed list of %s failed, using a plain list: %s", self._resource.plural, error)
-            return (error.retry_after or 0.0) if isinstance(error, ApiError) else 0.0
+            return self._delay_before_plain_list(error)
         if isinstance(error, ApiError):
             return self._handle_api_error(error)
         if not self._version:
@@ -226,6 +230,9 @@ class Reflector(Generic[T]):
         self._last_error = str(error)
         log.debug("watch of %s broke after %.1f s, reconnecting: %s", self._resource.plural, lasted, error)
         return 0.0
+
+    def _delay_before_plain_list(self, error: Exception) -> float:
+        return (error.retry_after or 0.0) if isinstance(error, ApiError) else 0.0
 
     def _failed(self, error: Exception, backoff: Backoff) -> float:
         delay = backoff.next()
@@ -346,6 +353,7 @@ class Reflector(Generic[T]):
     def _apply(self, kind: str, obj: T | Unreadable | None, raw: msgspec.Raw | None) -> None:
         if obj is None:
             return
+        self._received += 1
         if not isinstance(obj, Unreadable):
             if kind == "DELETED":
                 self._informer.remove(self._resource.key(obj), obj)

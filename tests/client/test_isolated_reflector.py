@@ -6,7 +6,7 @@ from scheduler.client.informers import Informers
 from scheduler.client.kinds import resource_for_kind
 from scheduler.client.reflector import WatchSettings
 from scheduler.client.supervise import Supervisor
-from tests.fakes.apiserver import page, reply, status, stream
+from tests.fakes.apiserver import gated, page, reply, status, stream
 from tests.fakes.kinds import GROUPS, group
 
 
@@ -41,3 +41,52 @@ async def test_unavailable_kind_blocks_nothing_and_recovers(server, session, cod
     finally:
         await supervisor.stop()
     await supervisor.wait()
+
+
+@pytest.fixture
+async def listed_with(server, session):
+    """Starts an informer whose watch cache cannot start, and whose plain lists get the given answers."""
+    resource, supervisor = resource_for_kind(GROUPS), Supervisor()
+
+    def start(answer):
+        async def respond(request):
+            not_ready = status(429, "TooManyRequests", "storage is (re)initializing", headers={"Retry-After": "30"})
+            return await (not_ready if "watch" in request.query else answer)(request)
+
+        server.on("GET", resource.path(), respond)
+        informers = Informers(session)
+        informer = informers.informer(resource, isolated=True)
+        informers.start(supervisor)
+        return informers, informer
+
+    yield start
+    await supervisor.stop()
+    await supervisor.wait()
+
+
+async def start_up(informers):
+    await informers.wait_for_sync(20)
+    await asyncio.wait_for(informers.wait_until_current(), 20)
+
+
+async def test_a_conversion_webhook_that_is_down_does_not_delay_the_start(listed_with):
+    informers, informer = listed_with(status(500, "InternalError", "conversion webhook failed"))
+    await start_up(informers)
+    assert "conversion webhook failed" in informer.error
+
+
+async def test_a_list_that_is_told_to_retry_does_not_delay_the_start(listed_with, monkeypatch):
+    monkeypatch.setattr("scheduler.client.isolated_reflector._PATIENCE", 0.1)
+    informers, informer = listed_with(status(429, headers={"Retry-After": "30"}))
+    await start_up(informers)
+    assert "no result" in informer.error
+
+
+async def test_a_list_that_hangs_does_not_delay_the_start_and_is_applied_later(listed_with, monkeypatch, eventually):
+    monkeypatch.setattr("scheduler.client.isolated_reflector._PATIENCE", 0.1)
+    gate = asyncio.Event()
+    informers, informer = listed_with(gated(gate, reply(page(1, group()))))
+    await start_up(informers)
+    assert "no result" in informer.error
+    gate.set()
+    await eventually(lambda: ("ns", "g") in informer and not informer.error)
