@@ -743,3 +743,69 @@ spec:
         - name: tmp
           emptyDir:
             sizeLimit: 64Mi
+
+---
+# Source: berth/templates/flowschema.yaml
+# Renewals of the Lease do not wait behind binds that hang in an admission webhook.
+apiVersion: flowcontrol.apiserver.k8s.io/v1
+kind: FlowSchema
+metadata:
+  name: "kube-system.berth.leader-election"
+  labels:
+    helm.sh/chart: berth-0.1.0
+    app.kubernetes.io/name: berth
+    app.kubernetes.io/instance: berth
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/component: scheduler
+    app.kubernetes.io/managed-by: Helm
+spec:
+  priorityLevelConfiguration:
+    name: leader-election
+  matchingPrecedence: 200
+  distinguisherMethod:
+    type: ByUser
+  rules:
+    - subjects:
+        - kind: ServiceAccount
+          serviceAccount:
+            name: "berth"
+            namespace: "kube-system"
+      resourceRules:
+        - apiGroups: [coordination.k8s.io]
+          resources: [leases]
+          verbs: [get, create, update]
+          namespaces: ["kube-system"]
+
+---
+# Source: berth/templates/flowschema.yaml
+# Other requests are queued like kube-scheduler's, fairly between namespaces. The precedence is just ahead of the
+# built-in schema for all service accounts, so that an administrator's own schema comes first.
+apiVersion: flowcontrol.apiserver.k8s.io/v1
+kind: FlowSchema
+metadata:
+  name: "kube-system.berth"
+  labels:
+    helm.sh/chart: berth-0.1.0
+    app.kubernetes.io/name: berth
+    app.kubernetes.io/instance: berth
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/component: scheduler
+    app.kubernetes.io/managed-by: Helm
+spec:
+  priorityLevelConfiguration:
+    name: workload-high
+  matchingPrecedence: 8999
+  distinguisherMethod:
+    type: ByNamespace
+  rules:
+    - subjects:
+        - kind: ServiceAccount
+          serviceAccount:
+            name: "berth"
+            namespace: "kube-system"
+      resourceRules:
+        - apiGroups: ["*"]
+          resources: ["*"]
+          verbs: ["*"]
+          namespaces: ["*"]
+          clusterScope: true

@@ -259,6 +259,32 @@ def test_the_notes_explain_how_to_build_the_image_unless_one_is_given(helm: Helm
     assert "docker" not in helm(*install, "--set", "image.repository=registry.example/berth")
 
 
+def flow_schemas(objects: Objects) -> dict[str, Object]:
+    """The only rule of each FlowSchema, by its priority level."""
+    specs = [o["spec"] for o in objects if o["kind"] == "FlowSchema"]
+    return {spec["priorityLevelConfiguration"]["name"]: spec["rules"][0] for spec in specs}
+
+
+def test_flow_schemas_match_the_service_account_and_the_lease(helm: Helm) -> None:
+    values = "serviceAccount.name=mine,leaderElection.resourceNamespace=leases"
+    rules = flow_schemas(helm.render("--set", values, namespace="tools"))
+    subject = {"kind": "ServiceAccount", "serviceAccount": {"name": "mine", "namespace": "tools"}}
+    assert [rule["subjects"] for rule in rules.values()] == [[subject]] * 2
+    assert rules["leader-election"]["resourceRules"][0]["namespaces"] == ["leases"]
+
+
+@pytest.mark.parametrize(
+    ("values", "levels"),
+    [
+        ("flowSchema=null", {"leader-election", "workload-high"}),  # as after `helm upgrade --reuse-values` from 0.1.0
+        ("flowSchema.enabled=false", set()),
+        ("leaderElection.enabled=false,replicaCount=1", {"workload-high"}),
+    ],
+)
+def test_flow_schemas_are_rendered_unless_turned_off(helm: Helm, values: str, levels: set[str]) -> None:
+    assert set(flow_schemas(helm.render("--set", values))) == levels
+
+
 # What is refused
 
 

@@ -10,6 +10,7 @@ import pytest
 import yaml
 
 from e2e.chart import CHART, ROOT, VALUES, Helm, configuration
+from e2e.controlplane import wait_until
 from e2e.tools import binary
 
 if TYPE_CHECKING:
@@ -131,6 +132,22 @@ def test_its_pods_keep_to_the_restricted_pod_security_standard(control_plane: Co
     assert told == "pod/berth-0 created (server dry run)\n"
     security = template["spec"]["containers"][0]["securityContext"]
     assert security["readOnlyRootFilesystem"] is True
+
+
+@pytest.mark.parametrize(
+    ("target", "schema", "level"),
+    [("lease/berth", "chart.berth.leader-election", "leader-election"), ("pod/web", "chart.berth", "workload-high")],
+)
+def test_its_requests_get_the_priority_levels_of_kube_scheduler(
+    control_plane: ControlPlane, release: str, target: str, schema: str, level: str
+) -> None:
+    def counted() -> bool:
+        kubeconfig = control_plane.kubeconfig_for_service_account(release, "berth")
+        control_plane.kubectl("get", target, "--ignore-not-found", "--namespace", release, f"--kubeconfig={kubeconfig}")
+        series = f'apiserver_flowcontrol_dispatched_requests_total{{flow_schema="{schema}",priority_level="{level}"}}'
+        return series in control_plane.api.raw("GET", "/metrics").decode()
+
+    wait_until(f"a request is counted under {schema}", counted)
 
 
 PROFILES = ("berth.dev", "schedulerprofiles")

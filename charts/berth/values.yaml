@@ -102,6 +102,10 @@ rbac:
     # -- Cluster roles that get the right to read decisions by aggregation, for example [view]; effective where they are bound by a ClusterRoleBinding.
     aggregateTo: []
 
+flowSchema:
+  # -- Give the schedulers' requests the API priority levels of kube-scheduler's, so that renewals of the Lease never wait behind binds.
+  enabled: true
+
 # -- Port on which probes, metrics and debugging endpoints are served over HTTPS.
 securePort: 10259
 
