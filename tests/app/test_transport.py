@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
-from contextlib import AsyncExitStack
+import asyncio
+from contextlib import AsyncExitStack, suppress
 
 import pytest
 from prometheus_client import CollectorRegistry
 
-from scheduler.app.transport import RequestMetrics, find_cluster, open_transport
+from scheduler.app.transport import LeaseSession, RequestMetrics, find_cluster, open_transport
 from scheduler.assembly.errors import SettingsError
+from scheduler.client.errors import ApiError, TransportError
+from scheduler.client.fencing import WriteFence
+from scheduler.client.transport.session import Session
 from scheduler.metrics.component import ComponentMetrics
 from scheduler.metrics.exposition import render
 from tests.app.live import settings
-from tests.fakes.apiserver import reply
+from tests.fakes.apiserver import gated, reply, status
 
 
 @pytest.fixture
@@ -33,6 +37,40 @@ async def test_objects_events_and_the_lease_have_a_session_each_and_are_counted(
     text = render(registry).decode()
     assert f'rest_client_requests_total{{code="200",host="{host}",method="GET"}} 3\n' in text
     assert f'rest_client_request_duration_seconds_count{{host="{host}",verb="GET"}} 3\n' in text
+
+
+@pytest.fixture
+async def sessions(server):
+    """A fenced session whose writes hang, and the lease's session with a short renew deadline."""
+    server.on("POST", "/write", gated(asyncio.Event(), reply({})))
+    async with (
+        Session(server.connection, fence=WriteFence(lambda: 60.0)) as objects,
+        LeaseSession(server.connection, others=[objects], renew_deadline=0.2) as lease,
+    ):
+        yield objects, lease
+
+
+async def test_a_renewal_that_waits_cancels_stalled_writes_but_no_reads(server, sessions):
+    (objects, lease), seat = sessions, asyncio.Event()
+    server.on("PUT", "/lease", gated(seat, reply({})))
+    server.on("GET", "/list", gated(seat, reply({})))
+    others = asyncio.gather(lease.request("PUT", "/lease", body=b"{}"), objects.request("GET", "/list"))
+    with pytest.raises(TransportError, match="cancelled"):
+        await objects.request("POST", "/write", body=b"{}")
+    seat.set()
+    assert await others == [b"{}", b"{}"]
+
+
+@pytest.mark.parametrize(
+    ("answer", "ending"), [(reply({}), "TimeoutError"), (status(409), "TimeoutError"), (status(429), "cancelled")]
+)
+async def test_writes_are_cancelled_only_while_the_lease_is_not_served(server, sessions, answer, ending):
+    objects, lease = sessions
+    server.on("PUT", "/lease", answer)
+    with suppress(ApiError):
+        await lease.request("PUT", "/lease", body=b"{}")
+    with pytest.raises(TransportError, match=ending):
+        await objects.request("POST", "/write", body=b"{}", within=30.0 if ending == "cancelled" else 0.3)
 
 
 async def test_master_replaces_the_address(server, kubeconfig):

@@ -131,6 +131,15 @@ class Http2Connection(asyncio.BufferedProtocol):
         self._begin(before, body, self._loop.time() + within, Listener(heard), permit)
         return True
 
+    def cancel_writes(self, before: float) -> int:
+        """Cancel the writes that began by `before`, in loop time. Return their number; their outcome is unknown."""
+        writes = [one for one in self._streams.values() if one.permit is not None and one.began_at <= before]
+        for stream in writes:
+            self._out.reset(stream.number)
+            self._fail(stream, TransportError("the request was cancelled"))
+        self._wake_waiters()
+        return len(writes)
+
     def close(self) -> None:
         """Abort the connection."""
         if self.transport is not None:

@@ -69,6 +69,7 @@ class _Connection(asyncio.BufferedProtocol):
         self._used = False
         self.idle_since = 0.0
         self.retired = False
+        self._write_began_at = math.inf
 
     @property
     def usable(self) -> bool:
@@ -89,13 +90,20 @@ class _Connection(asyncio.BufferedProtocol):
         try:
             if permit is not None:
                 permit.use()
+                self._write_began_at = loop.time()
             self.transport.write(request)
             return await self._response
         finally:
             for timer in timers:
                 timer.cancel()
-            self._response = None
+            self._response, self._write_began_at = None, math.inf
             self._used = True
+
+    def cancel_writes(self, before: float) -> int:
+        """Cancel a write that began by `before`, as `Http2Connection.cancel_writes` does."""
+        if due := self._write_began_at <= before:
+            self._fail(TransportError("the request was cancelled"))
+        return int(due)
 
     def close(self) -> None:
         """Abort the connection."""
@@ -297,6 +305,10 @@ class ConnectionPool:
             if not (isinstance(one, WatchConnection) and one.is_quiet_since(since))
         )
         return [transport for transport in found if transport is not None and not transport.is_closing()]
+
+    def cancel_writes(self, before: float) -> int:
+        """Cancel the requests with a permit that were sent by `before`, in loop time, and return their number."""
+        return sum(one.cancel_writes(before) for one in list(self._opened) if not isinstance(one, WatchConnection))
 
     async def close(self) -> None:
         """Close all connections."""

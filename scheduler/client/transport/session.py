@@ -126,6 +126,13 @@ class Session:
         """Return the open transports, except those of watches that have received nothing for `quiet` seconds."""
         return [] if self._pool is None else self._pool.transports(quiet)
 
+    def cancel_writes(self, older_than: float) -> int:
+        """Cancel the fenced writes that have had no response for `older_than` seconds, and return their number.
+
+        This frees their seats in the API server. They raise TransportError, because their outcome is unknown.
+        """
+        return self._open_pool().cancel_writes(asyncio.get_running_loop().time() - older_than)
+
     async def request(
         self,
         method: str,

@@ -474,3 +474,16 @@ class TestFenceClosesWhileAWriteWaits:
         rig.hear(window_update(1, 9))
         await settle()
         assert (rig.sent()[-1], heard) == ((frames.DATA, 0, 1, b"123"), [None])
+
+
+async def test_only_writes_that_are_old_enough_are_cancelled():
+    rig, heard = Rig(), []
+    read = await rig.begin()
+    rig.connection.begin(BLOCK, b"{}", 60.0, heard.append, WriteFence(lambda: 60.0).permit(1.0))
+    await settle()
+    now = asyncio.get_running_loop().time()
+    assert [rig.connection.cancel_writes(before) for before in (now - 3600, now)] == [0, 1]
+    await settle()
+    assert (heard, rig.sent()[-1]) == ([None], (frames.RST_STREAM, 0, 3, CANCEL.to_bytes(4, "big")))
+    rig.hear(answer(1))
+    assert (await read).status == 200
