@@ -73,9 +73,9 @@ class BindCheck:
         return bind is None or not (self.obstacle(attempt) or self._must_wait(bind))
 
     def may_send(self, attempt: Attempt) -> bool:
-        """Like `is_clear`, but also true if an earlier request may have bound the pod: only the writer can tell."""
+        """Like `is_clear`, but also true for a bind that the writer has begun, since only the writer can end it."""
         bind = self.binds.by_uid.get(attempt.placed.uid)
-        return (bind is not None and bind.sent) or self.is_clear(attempt)
+        return (bind is not None and (bind.sent or bind.refused)) or self.is_clear(attempt)
 
     def before_request(self, uid: str) -> str:
         """Return why a bind request must not go to the socket now. If the answer is "", it counts as sent."""
@@ -164,7 +164,7 @@ class BindCheck:
                     waited=waited,
                     nominated=bind.nominated,
                     unbound=[other.attempt.placed for other in self.binds.on_node(attempt.node)],
-                    allocations=() if bind.prepared else planned_devices(attempt.profile, attempt.cycle).values(),
+                    allocations=planned_devices(attempt.profile, attempt.cycle).values(),
                 )
             ):
                 return name

@@ -297,7 +297,6 @@ class BindingCycle:
         async def steps() -> outcome.Failure | None:
             if (failure := await self.check.wait(attempt)) is not None or not active:
                 return failure
-            self.check.binds.preparing(uid)
             status = await run_pre_bind(active, attempt.cycle, attempt.node)
             return None if status is None else outcome.of_binding(status)
 

@@ -47,19 +47,19 @@ class Unit:
 class Bind:
     """A reserved pod.
 
-    - `nominated`: whether it was nominated to its node. `prepared`: whether PreBind has begun.
+    - `nominated`: whether it was nominated to its node.
     - `sent`: whether a request was sent that may have bound it. `refused`: whether the check stopped the last one.
     - `loss`: why it can no longer have its node, or "".
     """
 
-    __slots__ = ("attempt", "loss", "nominated", "prepared", "refused", "sent", "uid", "unit")
+    __slots__ = ("attempt", "loss", "nominated", "refused", "sent", "uid", "unit")
 
     def __init__(self, attempt: Attempt, unit: Unit, *, nominated: bool) -> None:
         self.attempt = attempt
         self.uid = attempt.placed.uid
         self.unit = unit
         self.nominated = nominated
-        self.prepared = self.sent = self.refused = False
+        self.sent = self.refused = False
         self.loss = ""
 
 
@@ -101,11 +101,6 @@ class InFlightBinds:
             unit.changed[uid] = bind
         bind.unit, unit.members[uid] = unit, bind
         unit.unchecked.append(bind)
-
-    def preparing(self, uid: str) -> None:
-        """Note that a pod's PreBind begins."""
-        if (bind := self.by_uid.get(uid)) is not None:
-            bind.prepared = True
 
     def remove(self, uid: str, *, bound: bool = False) -> None:
         """Stop tracking a pod that is bound or unreserved, if it is tracked."""

@@ -46,8 +46,8 @@ def describe_state(view: PodView, now: str) -> str:
         return f"{view.pod}: unknown to this scheduler"
     if view.yields_to:
         return (
-            f"{view.pod} is pending and yielding: it is bound to {view.node} once {view.yields_to} has decided about "
-            "its pods that could take the same room or devices, or after --yield-timeout"
+            f"{view.pod} is pending and yielding to {view.yields_to}, whose pending pods could take the same room or "
+            f"devices on {view.node}; the bind waits until they settle, for at most --yield-timeout"
         )
     text = f"{view.pod} is pending and {_STATES.get(view.queue, 'waiting')}"
     if view.added:

@@ -127,18 +127,20 @@ async def test_a_change_counts_while_a_suspended_attempt_defers_it(change, bound
     assert rig.node_of("p") == bound_to
 
 
-async def test_a_bind_that_may_have_landed_is_left_to_the_writer():
+@pytest.mark.parametrize("sent", [True, False])
+async def test_a_bind_that_began_without_a_task_is_ended_by_the_writer(sent):
     rig = Rig()
     told, binder = [], rig.scheduler.profiles[PROFILE].plugins["DefaultBinder"]
     binder._soon = lambda _ns, _name, uid, _node, on_result: not told.append((uid, on_result))
     rig.put(NODE, POD)
     await attempt(rig)
     ((uid, on_result),) = told
-    assert rig.scheduler.binding_cycle.check.before_request(uid) == ""
+    rig.put(THEIRS.cpu("0" if sent else "1"))
+    assert (rig.scheduler.binding_cycle.check.before_request(uid) == "") is sent
     rig.put(THEIRS.cpu("1"))
     on_result(False)
     await rig.scheduler.settle()
-    assert (rig.node_of("p"), rig.notes()) == ("n", [])
+    assert (rig.node_of("p"), rig.notes()) == ("n", [])  # This writer does not ask the check.
 
 
 @pytest.mark.parametrize("queued", [False, True])
@@ -218,7 +220,7 @@ class TestYielding:
     async def test_the_explanation_names_the_scheduler(self, rig):
         view = pod_view(rig.scheduler, None, "default", "p")
         assert (view.state, view.yields_to) == ("Pending", OTHER)
-        assert f"default/p is pending and yielding: it is bound to n once {OTHER} has" in describe_state(view, "")
+        assert f"default/p is pending and yielding to {OTHER}, whose pending pods" in describe_state(view, "")
 
     async def test_a_shutdown_does_not_wait(self, rig):
         rig.scheduler.stop()
@@ -277,3 +279,23 @@ async def test_devices_that_a_rival_took_are_never_written():
     assert ("lost a race" in rig.notes()[0], holds(rig)) == (True, [])
     await rig.run()
     assert (rig.node_of("p"), rig.notes("DeviceAllocatedTwice")) == ("n", [])
+
+
+async def test_devices_that_a_rival_allocates_after_pre_bind_are_given_up():
+    rig = rig_with(2)
+    start_yielding(rig)
+    release = queue_binds(rig)
+    await attempt(rig)
+    await rig.spin()
+    assert rig.devices("p") == ["n/gpu-0"]
+    rig.put(user("r").scheduler(OTHER))
+    release.set()
+    await rig.spin()
+    assert yielding(rig) == ["p"]
+    rig.store(claim("r", status=allocated("n", "gpu-0")))
+    rig.put(user("r").scheduler(OTHER).on("n"))
+    await rig.scheduler.settle()
+    await rig.scheduler.settle()
+    assert (rig.node_of("p"), rig.devices("p")) == ("", [])
+    await rig.retry()
+    assert (rig.node_of("p"), rig.devices("p")) == ("n", ["n/gpu-1"])

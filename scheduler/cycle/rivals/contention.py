@@ -52,8 +52,9 @@ def contender(
 ) -> Rivals | None:
     """Return rivals that could take what `placed` needs on its node, or None if there is enough for all.
 
-    `unbound` are the assumed pods on the node, which other schedulers cannot see. `allocations` are the devices chosen
-    for the pod and not written yet. Allocators take the first free device, so spare devices do not help.
+    `unbound` are the assumed pods on the node, which other schedulers cannot see. `allocations` are the pod's new
+    devices. Allocators take the first free device, so spare ones do not help. They stay contested after PreBind has
+    written them, because a rival may have chosen them before it saw that write.
     """
     nodes = state.nodes
     row = nodes.rows.get(placed.node_name)

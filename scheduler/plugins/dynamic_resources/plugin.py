@@ -286,13 +286,15 @@ class DynamicResources(
         if reservation is None:
             return
         cycle.data[NAME].reservation = None
-        for hold, _ in reservation.holds:
+        for hold, allocation in reservation.holds:
             if not reservation.started:
                 self._holds.leave(hold)
             elif not reservation.finished:
                 self._cleanup.after_failure(hold, cycle.pod, keep_reservation=self._is_member(cycle.pod))
-            elif not self._is_member(cycle.pod):
-                self._cleanup.after_failure(self._holds.join(hold.claim), cycle.pod, keep_reservation=False)
+            elif (lost := self._binder.conflict(hold, allocation) is not None) or not self._is_member(cycle.pod):
+                again = self._holds.join(hold.claim)
+                again.conflicted |= lost
+                self._cleanup.after_failure(again, cycle.pod, keep_reservation=False)
 
     def pre_bind_pre_flight(self, cycle: Cycle, node: str) -> Status | None:
         """Skip PreBind unless the pod has claims on this node."""

@@ -24,6 +24,7 @@ from scheduler.plugins.dynamic_resources.kinds import PODS
 if TYPE_CHECKING:
     from scheduler.api.devices import AllocationResult, ResourceClaim
     from scheduler.cache.pods import PodInfo
+    from scheduler.devices.conflicts import Conflict
     from scheduler.framework.handle import Handle
     from scheduler.plugins.dynamic_resources.claim_client import ClaimClient
     from scheduler.plugins.dynamic_resources.extended import Mappings
@@ -169,14 +170,18 @@ class PreBinder:
             hold.unconfirmed = before or exc.outcome_unknown or exc.is_conflict
             raise
 
-    def _check_conflicts(self, hold: Hold, allocation: AllocationResult) -> None:
-        """Give way to any other claim with the same devices, unless pods of earlier attempts use this one."""
+    def conflict(self, hold: Hold, allocation: AllocationResult) -> Conflict | None:
+        """Return a conflict with another claim's devices, unless pods of earlier attempts use this claim."""
         meta = hold.claim.metadata
-        if consumers(hold.claim) <= hold.pods:
-            conflict = find_conflict(devices_of(self._handle.state), (meta.namespace, meta.name), allocation)
-            if conflict is not None:
-                hold.conflicted = True
-                raise ClaimError(f"claim {claim_key(hold.claim)} lost a race with another claim: {conflict.message}")
+        if not consumers(hold.claim) <= hold.pods:
+            return None
+        return find_conflict(devices_of(self._handle.state), (meta.namespace, meta.name), allocation)
+
+    def _check_conflicts(self, hold: Hold, allocation: AllocationResult) -> None:
+        """Give way to any other claim with the same devices."""
+        if (conflict := self.conflict(hold, allocation)) is not None:
+            hold.conflicted = True
+            raise ClaimError(f"claim {claim_key(hold.claim)} lost a race with another claim: {conflict.message}")
 
     async def _publish_mappings(self, pod: PodInfo, claim: ResourceClaim, mappings: Mappings) -> None:
         """Tell the kubelet which of the claim's requests belong to which container."""
