@@ -220,7 +220,7 @@ async def _fresh(
     """A fresh evaluation where it says more: for a pod without a node, or one of which nothing is on record."""
     if namespace.recorded or namespace.attempt is not None:
         return None
-    if decision is not None and pod.state != "Pending":
+    if decision is not None and (pod.state != "Pending" or pod.yields_to):
         return None
     return await scheduler.evaluation(where, name)
 

@@ -69,7 +69,7 @@ def story(explanation: PodExplanation, *, asked: Sequence[str] = ()) -> list[Par
     parts: list[Part] = []
     decision, evaluation = explanation.decision, explanation.evaluation
     placed = decision is not None and decision.summary.result == _FOUND
-    if not placed and (explanation.source == RECORDED or pod.state == _FOUND):
+    if pod.yields_to or (not placed and (explanation.source == RECORDED or pod.state == _FOUND)):
         parts.append(Styled(describe_state(pod, now), "bold"))
     if decision is not None:
         parts += _recorded(explanation, decision, asked)
@@ -86,7 +86,7 @@ def story(explanation: PodExplanation, *, asked: Sequence[str] = ()) -> list[Par
 def _recorded(explanation: PodExplanation, decision: Decision, asked: Sequence[str]) -> list[Part]:
     summary, now = decision.summary, explanation.time
     if summary.result == _FOUND:
-        parts = placement(decision, explanation.compared, asked=asked)
+        parts = placement(decision, explanation.compared, asked=asked, bound=not explanation.pod.yields_to)
     else:
         when = f"Attempt {summary.attempt}" if summary.attempt else "Recorded"
         parts = [Styled(f"\n{when}, {age(summary.time, now)} ago: {summary.result}", "bold"), *refused(decision)]

@@ -31,9 +31,11 @@ def comparisons(decision: Decision, asked: Sequence[str] = ()) -> tuple[NodeComp
     return tuple(one for one in found if one is not None)
 
 
-def placement(decision: Decision, compared: Sequence[NodeComparison], *, asked: Sequence[str] = ()) -> list[Part]:
-    """Why the chosen node is the best, and how others compare with it."""
-    parts: list[Part] = [Styled(sentence(decision, compared), "bold")]
+def placement(
+    decision: Decision, compared: Sequence[NodeComparison], *, asked: Sequence[str] = (), bound: bool = True
+) -> list[Part]:
+    """Say why the chosen node is the best, and how others compare. `bound` is false while the bind waits."""
+    parts: list[Part] = [Styled(sentence(decision, compared, bound=bound), "bold")]
     beside = [one for one in compared if one.other and one.rejected is None]
     if decision.feasible.totals and chosen_node(decision) in decision.feasible.names:
         parts += _table(decision, beside)
@@ -48,12 +50,12 @@ def placement(decision: Decision, compared: Sequence[NodeComparison], *, asked: 
     return parts
 
 
-def sentence(decision: Decision, compared: Sequence[NodeComparison]) -> str:
+def sentence(decision: Decision, compared: Sequence[NodeComparison], *, bound: bool = True) -> str:
     """Who won, by how much, over how many."""
     summary, feasible = decision.summary, decision.feasible
     chosen = chosen_node(decision)
     taken = bool(summary.node and summary.id)  # an evaluation has no id
-    begin = f"{summary.pod} {'is on' if taken else 'would go to'} {chosen}"
+    begin = f"{summary.pod} {'is on' if taken and bound else 'would go to'} {chosen}"
     if decision.nominated_path:
         begin += ", its nominated node"
     counts = _counts(decision)
