@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
-import argparse
 import tempfile
-import time
 from collections import Counter, defaultdict
 from pathlib import Path
 
-from e2e import berth, devices, tools
-from e2e.barriers import wait_for_nodes
+from e2e import berth, devices, races, tools
 from e2e.chart import Helm
 from e2e.device_lab import Lab, control_plane
 from e2e.rivals import SCHEDULERS
@@ -18,8 +15,8 @@ from e2e.volcano import eventually
 _NODES, _DEVICES_PER_NODE = 50, 8
 
 
-def measure(lab: Lab, nodes: list[str], pods: int, rate: float) -> str:
-    """Create pods for the two schedulers in turn, `rate` a second or all at once, and describe the result."""
+def measure(lab: Lab, nodes: list[str], pods: int, rate: float) -> tuple[int, str]:
+    """Create pods for the two schedulers in turn. Return the number of devices allocated twice, and a remark."""
     for node in nodes:
         lab.add_pool(_DEVICES_PER_NODE, node)
     schedulers = list(SCHEDULERS.values())
@@ -27,12 +24,7 @@ def measure(lab: Lab, nodes: list[str], pods: int, rate: float) -> str:
     for number in range(pods):
         lab.add_claim(name := f"pod-{number}")
         manifests.append(berth.pod(name, lab.namespace, scheduler=schedulers[number % 2], **devices.using(name)))
-    if rate:
-        for manifest in manifests:
-            lab.api.create(manifest)
-            time.sleep(1 / rate)
-    else:
-        lab.api.create_all(manifests)
+    races.create(lab.cluster, manifests, rate)
     eventually("all pods are bound", lambda: lab.bound("pod") == pods)
     scheduler_of = {each["metadata"]["name"]: each["spec"]["schedulerName"] for each in manifests}
     writers = defaultdict(list)
@@ -42,26 +34,25 @@ def measure(lab: Lab, nodes: list[str], pods: int, rate: float) -> str:
     events = berth.events(lab.cluster, lab.namespace)
     gave_way = {event["regarding"]["name"] for event in events if "lost a race" in event["note"]}
     twice = Counter(names[-1] for names in writers.values() if len(names) > 1)
-    return (
-        f"{len(gave_way)} of Berth's pods gave way; devices that stayed allocated twice, by last writer: {dict(twice)}"
-    )
+    return twice.total(), f"by last writer: {dict(twice)}; {len(gave_way)} of Berth's pods gave way"
 
 
 def main() -> None:
     """Run the command line."""
-    parser = argparse.ArgumentParser(prog="python -m e2e.device_race", description=__doc__)
-    parser.add_argument("--rates", type=float, nargs="+", default=[0, 20], help="pods a second; 0 is a burst")
-    options = parser.parse_args()
+    options = races.parse_options("e2e.device_race", __doc__)
     pods = _NODES * _DEVICES_PER_NODE * 3 // 4
     with tempfile.TemporaryDirectory() as home, control_plane(Helm(str(tools.binary("helm")), Path(home))) as cluster:
         nodes = cluster.add_nodes(_NODES, prefix="gpu", cpu="64")
-        cluster.start_kube_scheduler()
-        with berth.Berth(cluster):
-            wait_for_nodes(cluster, nodes[0], *SCHEDULERS.values())
-            for number, rate in enumerate(options.rates):
-                lab = Lab(cluster, f"race-{number}")
-                print(f"{pods} pods, rate {rate or 'burst'}: {measure(lab, nodes, pods, rate)}", flush=True)
-                lab.clear()
+
+        def run(name: str, rate: float) -> tuple[int, str]:
+            lab = Lab(cluster, name)
+            result = measure(lab, nodes, pods, rate)
+            lab.clear()
+            eventually("the devices are free", lambda: not any(map(devices.allocated, lab.api.list(lab.claims))))
+            return result
+
+        with races.both_schedulers(cluster, nodes[0], kube_qps=options.kube_qps, yield_timeout=options.yield_timeout):
+            races.report(options, "devices allocated twice", run)
 
 
 if __name__ == "__main__":

@@ -49,11 +49,11 @@ def control_plane() -> Iterator[ControlPlane]:
 
 @contextmanager
 def behind_proxy(
-    cluster: ControlPlane, name: str, profile: str = "", **fields: Any
+    cluster: ControlPlane, name: str, profile: str = "", *, flags: Iterable[str] = (), **fields: Any
 ) -> Iterator[tuple[FaultyApiServer, int]]:
     """One of the two, behind a proxy, and with that scheduler name; gives the proxy and the port it serves at.
 
-    `fields` are added to its KubeSchedulerConfiguration.
+    `fields` are added to its KubeSchedulerConfiguration, and `flags` to Berth's command line.
     """
     if name == OURS:
         kubeconfig = cluster.kubeconfig_for_service_account(berth.NAMESPACE, berth.ACCOUNT)
@@ -64,7 +64,7 @@ def behind_proxy(
     with FaultyApiServer(kubeconfig, *files) as proxy, ExitStack() as stack:
         if name == OURS:
             config = berth.configuration(profiles=profiles, **fields)
-            running = Berth(cluster, name="berth-behind-proxy", config=config, kubeconfig=proxy.kubeconfig)
+            running = Berth(cluster, *flags, name="berth-behind-proxy", config=config, kubeconfig=proxy.kubeconfig)
             yield proxy, stack.enter_context(running).port
             return
         connection = {"kubeconfig": str(proxy.kubeconfig), "qps": 5000, "burst": 5000}
