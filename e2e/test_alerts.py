@@ -36,6 +36,7 @@ COUNTERS = {
     "BerthFastPathErrors": "berth_fast_path_errors_total{}",
     "BerthPreemptionBacksOff": "berth_preemption_backoffs_total{}",
     "BerthDeviceAllocatedTwice": 'berth_device_conflicts_total{driver="gpu.example.com"}',
+    "BerthNodeOvercommitted": "berth_node_overcommits_total{}",
 }
 
 

@@ -11,6 +11,7 @@ import pytest
 import yaml
 
 from e2e.chart import CHART, ROOT, VALUES, Helm, Object, Objects, configuration, container, one, pod_template
+from scheduler.cli.run import _delay
 from scheduler.client import kinds
 from scheduler.metrics import component, config_specs, reliability_specs, scheduler_metrics, specs
 from scheduler.metrics.instruments import Spec
@@ -190,6 +191,22 @@ def test_flags_are_rendered_from_values(helm: Helm) -> None:
     ]
 
 
+@pytest.mark.parametrize(
+    ("values", "seconds"),
+    [
+        (["--set", "yieldTimeout=1m30s"], [90]),
+        (["--set", "yieldTimeout=0s"], [0]),
+        (["--set", "yieldTimeout=0"], [0]),
+        (["--set-json", "yieldTimeout=0"], [0]),
+        (["--set-string", "yieldTimeout=0"], [0]),
+        (["--set", "yieldTimeout=null"], []),  # as after `helm upgrade --reuse-values` from 0.1.0
+    ],
+)
+def test_the_yield_timeout_is_passed_as_a_flag(helm: Helm, values: list[str], seconds: list[int]) -> None:
+    flags = [arg.partition("=") for arg in container(helm.render(*values))["args"]]
+    assert [_delay(value) for name, _, value in flags if name == "--yield-timeout"] == seconds
+
+
 def test_a_digest_wins_over_the_tag(helm: Helm) -> None:
     assert container(helm.render())["image"] == f"berth:{__version__}"
     assert container(helm.render("--set", "image.tag=nightly"))["image"] == "berth:nightly"
@@ -324,6 +341,8 @@ def test_values_that_would_not_work_are_refused_with_the_reason(helm: Helm, valu
         ("profiles[0].name=berth", "profiles"),
         ("image.digest=latest", "digest"),
         ("securePort=0", "securePort"),
+        ("yieldTimeout=5", "yieldTimeout"),
+        ("yieldTimeout=soon", "yieldTimeout"),
         ("extraArgs.--kubeconfig=x", "extraArgs"),
         ("logging.format=xml", "format"),
     ],

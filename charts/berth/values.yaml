@@ -56,6 +56,8 @@ schedulerPlugins:
   extra: []
   # -- Create the PodGroup and ElasticQuota CRDs if an enabled plugin needs one and the cluster lacks them. Helm never changes or deletes them afterwards.
   installCRDs: true
+# -- How long a bind may wait for another scheduler's fresh Pods that could take the same last room or devices. Empty: the default of --yield-timeout. "0" turns yielding off.
+yieldTimeout: ""
 # -- Feature gates, by name.
 featureGates: {}
 # -- Further flags of `berth run`, without the leading dashes: value.

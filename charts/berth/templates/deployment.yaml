@@ -98,6 +98,10 @@ spec:
             {{- if .Values.annotateDecisions.enabled }}
             - --annotate-decisions
             {{- end }}
+            {{- /* As a string, because the number 0 would count as empty. */}}
+            {{- with dig "yieldTimeout" "" .Values.AsMap | toString }}
+            - --yield-timeout={{ . }}
+            {{- end }}
             {{- $volcano := include "berth.volcano" . | fromJson }}
             {{- if $volcano.enabled }}
             - --volcano-conf=/etc/berth/volcano-scheduler.conf

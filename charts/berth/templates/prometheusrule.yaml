@@ -124,6 +124,13 @@ spec:
           annotations:
             summary: A device was allocated to more claims than it can serve.
             description: Another scheduler may be allocating devices of driver {{ "{{ $labels.driver }}" }} too. The claims have DeviceAllocatedTwice events. If both still hold the device, delete the Pods of one.
+        - alert: BerthNodeOvercommitted
+          expr: {{ include "berth.increased" (printf "berth_node_overcommits_total{%s}" $job) }}
+          labels:
+            severity: warning
+          annotations:
+            summary: A node was given more Pods than its resources or ports allow.
+            description: Another scheduler may have bound a Pod to the same room, and the kubelet may reject one of them. The Pod and the node have NodeOvercommitted events.
     {{- with .Values.prometheusRule.additionalGroups }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
