@@ -41,7 +41,7 @@ def after_fit_error(profile: Profile, cycle: Cycle, fit_error: FitError, *, post
     plugins, pending = frozenset(rejections.rejecting_plugins()), frozenset(rejections.pending_plugins())
     if not (post_filter and profile.post_filter):
         return Failure(outcome.UNSCHEDULABLE, rejections.message(), plugins, pending)
-    result = run_post_filters(profile.post_filter, cycle)
+    result = run_post_filters(profile.post_filter, cycle, profile.filter)
     if result.code is Code.ERROR:
         log.error("PostFilter plugins failed for pod %s: %s", cycle.pod.key, result.message)
     message = rejections.message(result.message)

@@ -43,7 +43,7 @@ class DefaultPreemptionExplainer(PreemptionExplainer):
         failure = _failure_before(plugins[0], profile, cycle)
         if failure is not None:
             return Preemption(helps=False, sentence=_not_reached(failure), message=failure.message, not_asked=others)
-        set_scope(cycle, profile.post_filter)
+        set_scope(cycle, profile.post_filter, profile.filter)
         for plugin in plugins:
             found = plugin.preview(cycle, cycle.rejections)
             if found.candidates or found.errors:

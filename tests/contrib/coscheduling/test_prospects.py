@@ -51,6 +51,7 @@ HOPELESS = {
     "sizes add up": (3, [*full(4), *gang(1, 2, 2)]),
     "large members share no node": (3, [*full(5, 5), *gang(3, 3, 4)]),
     "node selector": (2, [*full(1), *full(4, prefix="m"), *gang(1, 1, nodeSelector={"pool": "n"})]),
+    "another member's node selector": (2, [*full(4), *gang(1), *gang(1, first=1, nodeSelector={"pool": "none"})]),
     "anti-affinity": (3, [*full(4, 4), *gang(1, 1, 1, affinity=APART)]),
     "anti-affinity of an indexed job": (3, [*full(4, 4), *indexed(gang(1, 1, 1, affinity=APART))]),
     "spread": (2, [*full(4), *full(1, priority=10, prefix="m"), *gang(1, 1, topologySpreadConstraints=SPREAD)]),
