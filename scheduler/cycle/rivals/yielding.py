@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 from scheduler.api.conditions import is_terminal
 from scheduler.cycle.rivals.contention import contender
 from scheduler.cycle.rivals.pending import PendingRivals
+from scheduler.devices.usage import CLAIMS
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection
@@ -46,11 +47,15 @@ class Yielding:
         self.clock = clock
         self.rivals = PendingRivals(timeout, clock)
         self._spent: dict[str, float] = {}
+        self._unseen_claims: dict[str, PodInfo] = {}
+        """Bound rivals whose allocations are not in the cache yet, because claims have a watch of their own."""
+        self._claims_version = -1
 
     def pod_event(self, uid: str, new: Pod | None) -> None:
         """Handle a pod's new version, or None for its deletion, before the cluster state does."""
         if new is None or is_terminal(new):
             self._spent.pop(uid, None)
+            self._unseen_claims.pop(uid, None)
             self.rivals.remove(uid)
             if (known := self._state.pods.get(uid)) is not None:
                 self.rivals.room_freed(known.node_name)
@@ -66,10 +71,28 @@ class Yielding:
         except Exception:  # `EventHandlers` reads the same pod, and reports the error.
             self.rivals.remove(new.metadata.uid)
             return
-        if pod.node_name:
+        if not pod.node_name:
+            self.rivals.set(pod, age=0.0 if self._listed() else time.time() - pod.created)
+        elif self._has_allocations(pod):
             self.rivals.bound(pod)
         else:
-            self.rivals.set(pod, age=0.0 if self._listed() else time.time() - pod.created)
+            self._unseen_claims[pod.uid] = pod
+
+    def _settle_bound(self) -> None:
+        """Let the bound rivals settle whose allocations have reached the cache."""
+        if self._unseen_claims and (version := self._state.objects.version(CLAIMS)) != self._claims_version:
+            self._claims_version = version
+            for pod in list(filter(self._has_allocations, self._unseen_claims.values())):
+                del self._unseen_claims[pod.uid]
+                if pod.uid in self.rivals:
+                    self.rivals.bound(pod)
+
+    def _has_allocations(self, pod: PodInfo) -> bool:
+        names = [*pod.claim_names.values()]
+        if pod.extended_claim_status is not None:
+            names.append(pod.extended_claim_status.resource_claim_name)
+        claims = (self._state.objects.get(CLAIMS, pod.namespace, name) for name in names if name)
+        return all(claim is not None and claim.status.allocation is not None for claim in claims)
 
     def rival_of(
         self,
@@ -88,6 +111,7 @@ class Yielding:
         waited += self._spent.get(placed.uid, 0.0)
         if waited >= self.timeout:
             return ""
+        self._settle_bound()
         candidates = self.rivals.candidates(placed.node_name, waited)
         if nominated:
             candidates = (rivals for rivals in candidates if rivals.pod.priority >= placed.priority)

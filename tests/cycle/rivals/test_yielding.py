@@ -4,7 +4,9 @@ import pytest
 
 from scheduler.cycle.rivals import yielding as module
 from tests.builders import node, pod
-from tests.cycle.rivals.rig import attempt, rival, unschedulable, yielding, yielding_rig
+from tests.cycle.rivals.rig import OTHER, attempt, rival, start_yielding, unschedulable, yielding, yielding_rig
+from tests.fakes.devices import allocated, claim, user
+from tests.plugins.dynamic_resources.writes import rig_with
 
 NODE = node("n").capacity(cpu="1")
 OURS = pod("p").cpu("1")
@@ -67,3 +69,15 @@ async def test_a_rival_that_cannot_be_evaluated_delays_nobody(monkeypatch, caplo
     await attempt(rig)
     assert rig.node_of("p") == "n"
     assert "Evaluating the rivals of pod default/p failed" in caplog.text
+
+
+async def test_a_bound_rival_settles_only_when_its_allocation_is_seen():
+    rig = rig_with(2)
+    start_yielding(rig)
+    rig.store(claim("r"))
+    rig.put(user("r").scheduler(OTHER), user("r").scheduler(OTHER).on("n"))
+    await attempt(rig)
+    assert yielding(rig) == ["p"]
+    rig.store(claim("r", status=allocated("n", "gpu-1")))
+    await rig.scheduler.settle()
+    assert (rig.node_of("p"), rig.devices("p")) == ("n", ["n/gpu-0"])
