@@ -9,15 +9,17 @@ from msgspec.structs import astuple, replace
 
 from scheduler.api.volcano import SCHEDULER_NAME, PodGroup
 from scheduler.cache.objects import NOT_LISTED
+from scheduler.concurrency.suspension import checkpoint
 from scheduler.config.volcano.types import DEFAULT_SCHEDULER_NAME
 from scheduler.volcano.kinds import JOBS, POD_GROUPS, PRIORITY_CLASSES, QUEUES
 from scheduler.volcano.model.job import NO_GROUP, Job
 from scheduler.volcano.model.queue import QueueInfo
 from scheduler.volcano.model.result import SkippedJob
+from scheduler.volcano.model.roster import Roster
 from scheduler.volcano.model.task import TaskStatus, job_key, new_task
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
+    from collections.abc import Collection, Iterable, Iterator
 
     from scheduler.api.kinds import Kind
     from scheduler.api.objects import Pod
@@ -48,6 +50,14 @@ class JobCache:
         self._group_errors: dict[str, str] = {}
         self._priorities: dict[str, int] = {}
         self._default_priority = 0
+        self._changed: dict[str, None] = {}
+        """The jobs that changed since `select`."""
+        self._roster = Roster()
+        self._skipped: dict[str, SkippedJob] = {}
+        self._foreign: dict[str, str] = {}
+        """The queue of each job of another scheduler that holds resources."""
+        self._known_queues: dict[str, str] = {}
+        self._known_owners: object = None
 
     def set_pod(self, pod: Pod, info: PodInfo | None = None) -> None:
         """Add or update any pod, including a finished one. Pass its record if one exists already."""
@@ -66,9 +76,13 @@ class JobCache:
             task.status = TaskStatus.UNKNOWN  # another scheduler's pod counts only once it is bound
         if old is not None and old.status is task.status and _task_inputs(old) == _task_inputs(task):
             old.pod = task.pod
+            if task.status is TaskStatus.PENDING:
+                self.jobs[task.job].touch()  # Results hold the records of pending pods.
         else:
-            self.version += 1
+            if old is not None:
+                self._revise(self.jobs[old.job])
             self._put_task(task)
+            self._revise(self.jobs[task.job])
 
     def remove_pod(self, uid: str) -> None:
         """Remove a pod, if present."""
@@ -83,6 +97,9 @@ class JobCache:
             self._priorities = {item.metadata.name: item.value for item in classes}
             self._default_priority = min((item.value for item in classes if item.global_default), default=0)
             self.version += 1
+            for job in self.jobs.values():
+                if job.priority != self._priority(job):
+                    job.touch()
         if self._changes(JOBS) != [] and any(not job.tasks for job in self.jobs.values()):
             self.version += 1
         if self._changes(QUEUES) != []:
@@ -115,21 +132,29 @@ class JobCache:
         return self.name == (scheduler or DEFAULT_SCHEDULER_NAME)
 
     def select(self) -> tuple[dict[str, Job], dict[str, SkippedJob]]:
-        """Return our jobs that can enter a session, with their priorities resolved, and those that cannot."""
-        jobs, skipped = {}, {}
-        for job in filter(self.is_ours, self.jobs.values()):
-            if obstacle := self._obstacle(job):
-                pods = tuple(task.pod for task in job.with_status(TaskStatus.PENDING))
-                skipped[job.key] = SkippedJob(job.key, None if job.group is NO_GROUP else job.group, *obstacle, pods)
-            else:
-                job.priority = self._priorities.get(job.group.spec.priority_class_name, self._default_priority)
-                jobs[job.key] = job
-        return jobs, skipped
+        """Return our jobs that can enter a session, with their priorities resolved, and those that cannot.
+
+        The first is a `Roster`, which the next call updates.
+        """
+        self._note_other_objects()
+        for key in list(self._changed):
+            checkpoint()
+            self._classify(self.jobs[key])
+            del self._changed[key]
+        return self._roster, dict(self._skipped)
 
     def shared_queues(self) -> set[str]:
-        """Return the queues in which another scheduler's jobs hold resources."""
-        foreign = (job for job in self.jobs.values() if not job.schedulers[self.name] and job.group is not NO_GROUP)
-        return {job.queue for job in foreign if not job.allocated.is_empty()}
+        """Return the queues in which another scheduler's jobs held resources at the last `select`."""
+        return set(self._foreign.values())
+
+    @contextmanager
+    def only(self, keys: Collection[str]) -> Iterator[None]:
+        """Temporarily hide the pending work of all other jobs from sessions."""
+        self._roster.only = keys
+        try:
+            yield
+        finally:
+            self._roster.only = None
 
     @contextmanager
     def what_if(self, groups: Iterable[PodGroup], queues: Iterable[Queue], pods: Iterable[PodInfo]) -> Iterator[None]:
@@ -148,6 +173,41 @@ class JobCache:
                     undo.callback(self._put_task, task)
                     self._put_task(task.with_pod(pod))
             yield
+
+    def _note_other_objects(self) -> None:
+        """Mark the jobs whose queue has appeared or disappeared, or whose owner now names another scheduler."""
+        store, queues = self._state.objects, self._queue_errors | dict.fromkeys(self.queues, "")
+        if names := {name for name, _ in queues.items() ^ self._known_queues.items()}:
+            self._changed.update({key: None for key, job in self.jobs.items() if job.queue in names})
+        owners = store.version(JOBS.key), store.errors.get(JOBS.key)
+        if owners != self._known_owners:
+            for key, job in self.jobs.items():
+                if not job.tasks and self.is_ours(job) != (key in self._roster or key in self._skipped):
+                    job.touch()
+        self._known_queues, self._known_owners = queues, owners
+
+    def _classify(self, job: Job) -> None:
+        key = job.key
+        job.priority = self._priority(job)
+        self._skipped.pop(key, None)
+        self._foreign.pop(key, None)
+        if not self.is_ours(job):
+            self._roster.drop(key)
+            if job.group is not NO_GROUP and not job.allocated.is_empty():
+                self._foreign[key] = job.queue
+        elif obstacle := self._obstacle(job):
+            self._roster.drop(key)
+            pods = tuple(task.pod for task in job.with_status(TaskStatus.PENDING))
+            self._skipped[key] = SkippedJob(key, None if job.group is NO_GROUP else job.group, *obstacle, pods)
+        else:
+            self._roster.put(job)
+
+    def _priority(self, job: Job) -> int:
+        return self._priorities.get(job.group.spec.priority_class_name, self._default_priority)
+
+    def _revise(self, job: Job) -> None:
+        self.version += 1
+        job.revision += 1
 
     def _obstacle(self, job: Job) -> tuple[str, str] | None:
         """Return the reason and message if the job lacks a readable group or queue."""
@@ -186,18 +246,22 @@ class JobCache:
         except ValueError as exc:
             assert stored is not None
             group, self._group_errors[job.key] = PodGroup(metadata=stored.metadata), str(exc)
-        _update_group(job, group)
-        self.version += before != (_group_inputs(job), self._group_errors.get(job.key))
+        if group != job.group or before[1] != self._group_errors.get(job.key):
+            _update_group(job, group)
+            if before != (_group_inputs(job), self._group_errors.get(job.key)):
+                self._revise(job)
         self._prune(job)
 
     def _job(self, key: str) -> Job:
         if key not in self.jobs:
-            self.jobs[key] = Job(key)
+            self.jobs[key] = Job(key, self._changed)
         return self.jobs[key]
 
     def _prune(self, job: Job) -> None:
         if job.group is NO_GROUP and not job.tasks:
-            del self.jobs[job.key]
+            self._roster.drop(job.key)
+            for index in (self.jobs, self._changed, self._skipped, self._foreign):
+                index.pop(job.key, None)
 
     def _put_task(self, task: Task) -> None:
         if old := self.tasks.get(task.uid):
@@ -207,7 +271,7 @@ class JobCache:
 
     def _remove_task(self, uid: str) -> None:
         if task := self.tasks.pop(uid, None):
-            self.version += 1
+            self._revise(self.jobs[task.job])
             self._detach(task)
 
     def _detach(self, task: Task) -> None:

@@ -2,25 +2,29 @@
 
 from __future__ import annotations
 
+import math
 import time
 import uuid
 from contextlib import ExitStack
 from random import Random
 from typing import TYPE_CHECKING, Final
 
-from scheduler.api.volcano import GROUP_NAME, INQUEUE
-from scheduler.concurrency.suspension import checkpoint
+from scheduler.api.volcano import GROUP_NAME, INQUEUE, PENDING
+from scheduler.cycle.group.executor import filter_inputs
 from scheduler.cycle.group.transaction import Workspace
 from scheduler.volcano.actions.allocate import allocate
 from scheduler.volcano.actions.backfill import backfill
 from scheduler.volcano.actions.enqueue import enqueue, pending_groups
 from scheduler.volcano.actions.preempt import preempt
 from scheduler.volcano.actions.reclaim import reclaim
+from scheduler.volcano.blocked import BlockedJobs
+from scheduler.volcano.kinds import DISRUPTION_BUDGETS, RESOURCE_QUOTAS
 from scheduler.volcano.model.result import SkippedJob
 from scheduler.volcano.model.task import TaskStatus
 from scheduler.volcano.nodes.pool import NodePool
 from scheduler.volcano.plugins.registry import PLUGINS
-from scheduler.volcano.session.report import job_result, queue_results
+from scheduler.volcano.session.report import queue_results
+from scheduler.volcano.session.results import JobResults
 from scheduler.volcano.session.session import Session
 from scheduler.volcano.session.statement import JobAccounts
 from scheduler.volcano.session.tiers import PluginCallError
@@ -34,12 +38,14 @@ if TYPE_CHECKING:
     from scheduler.framework.handle import Handle
     from scheduler.volcano.cache import JobCache
     from scheduler.volcano.model.job import Job
-    from scheduler.volcano.model.result import JobResult, SessionResult
+    from scheduler.volcano.model.result import SessionResult
 
 ACTIONS: Final = {action.__name__: action for action in (enqueue, allocate, backfill, preempt, reclaim)}
 
 _GROUPING_TIME: Final = 5.0
 """Seconds that a controller gets to give a new pod a group, before a status write could conflict with its update."""
+_DIAGNOSIS_PERIOD: Final = 1.0
+"""Seconds between the sessions that only bring the messages of blocked jobs up to date."""
 _UNGROUPED: Final = f"the pod has no {GROUP_NAME} annotation, and no controller has created a PodGroup for it"
 
 
@@ -59,7 +65,15 @@ class Engine:
         self.keep_scores = False
         self.clock: Callable[[], float] = time.time
         self._handle = handle
-        self._settled: dict[tuple[Job, int, str], JobResult] = {}
+        self._blocked = BlockedJobs(conf)
+        self._results = JobResults()
+        self._inputs: object = None
+
+    def inputs(self) -> list[int]:
+        """Return the versions of everything that decides whether a waiting job fits."""
+        state = self._handle.state
+        limits = [state.objects.version(kind.key) for kind in (RESOURCE_QUOTAS, DISRUPTION_BUDGETS)]
+        return [self.cache.version, *filter_inputs(state, self.profile), *limits]
 
     def run_session(
         self,
@@ -71,20 +85,28 @@ class Engine:
         groups: Iterable[PodGroup] = (),
         queues: Iterable[Queue] = (),
         pods: Iterable[PodInfo] = (),
+        diagnoses: int | None = None,
+        focus: Collection[str] = (),
     ) -> SessionResult:
         """Run the actions once. The only lasting effect is that enqueued groups stay enqueued in the cache.
 
         A job gets a turn only while it is `eligible`, but always counts towards shares. `evicting` has the UIDs of
         pods whose deletion is in flight. The `admitted` jobs are enqueued without asking the plugins. A dry run is
         repeatable and has no effect; for `groups`, `queues` and `pods`, see `JobCache.what_if`.
+
+        With `diagnoses`, only that many of the unchanged jobs that stay blocked get new messages, in addition to those
+        in `focus`, which must name every job that `groups` and `pods` change. The decisions are the same.
         """
         started, cache = time.perf_counter(), self.cache
         cache.refresh()
+        if self.inputs() != self._inputs:
+            self._blocked.outdate()
         nodes = self.pool.open(evicting)
         with ExitStack() as undo:
             undo.enter_context(cache.what_if(groups, queues, pods))
             workspace = undo.enter_context(Workspace(self._handle.state, self.profile, [nodes]))
             jobs, skipped = cache.select()
+            blocked = self._blocked.open(jobs, diagnoses, focus)
             session = Session(
                 self.conf,
                 workspace,
@@ -96,22 +118,27 @@ class Engine:
                 random=Random(0) if dry_run else self._handle.random,
                 now=self.clock(),
                 keep_scores=self.keep_scores,
+                blocked=blocked,
             )
             undo.callback(session.restore)
             workspace.participants.append(accounts := JobAccounts(session))
             undo.callback(accounts.detach)
-            for job in pending_groups(session):
-                if dry_run:
-                    undo.callback(setattr, job, "phase", job.phase)
-                if job.key in admitted:
-                    job.phase = INQUEUE
-            _count_in_flight(session, evicting)
+            if dry_run:
+                undo.callback(_return_to_pending, pending_groups(session))
+            _count_in_flight(session, evicting, admitted)
+            cache.select()
             _run_actions(session)
-            self._report(session)
+            complete = not dry_run and session.jobs.only is None
+            self._results.fill(session, self._blocked if complete else None)
+            session.result.queues = queue_results(session)
+            session.close_plugins()
         result = session.result
         result.shared_queues = cache.shared_queues()
         result.uid, result.skipped, result.seconds = str(uuid.uuid4()), skipped, time.perf_counter() - started
         self._report_ungrouped(result, session.now)
+        if complete and self._blocked.is_outdated:
+            result.wake_at = min(session.now + _DIAGNOSIS_PERIOD, result.wake_at or math.inf)
+        self._inputs = self.inputs()
         return result
 
     def _report_ungrouped(self, result: SessionResult, now: float) -> None:
@@ -122,23 +149,18 @@ class Engine:
                 key = f"{pod.key} (no group)"
                 result.skipped[key] = SkippedJob(key, None, "PodGroupNotFound", _UNGROUPED, (pod,))
 
-    def _report(self, session: Session) -> None:
-        """Fill in the result, reusing the entries of unchanged jobs that wait for nothing."""
-        previous, self._settled = self._settled, {}
-        for job in session.jobs.values():
-            key = job, job.version, job.phase
-            if job.key in session.notes or (entry := previous.get(key)) is None:
-                checkpoint()
-                entry = job_result(session, job)
-            if not entry.waiting and job.key not in session.notes:
-                self._settled[key] = entry
-            session.result.jobs[job.key] = entry
-        session.result.queues = queue_results(session)
-        session.close_plugins()
+
+def _return_to_pending(jobs: Iterable[Job]) -> None:
+    for job in jobs:
+        if not job.is_pending():
+            job.phase = PENDING
 
 
-def _count_in_flight(session: Session, evicting: Iterable[str]) -> None:
-    """Apply the binds and evictions that the watch has not confirmed yet."""
+def _count_in_flight(session: Session, evicting: Iterable[str], admitted: Iterable[str]) -> None:
+    """Apply the admissions, binds and evictions that the watch has not confirmed yet."""
+    for job in filter(None, map(session.jobs.get, admitted)):
+        if job.is_pending() and not job.error:
+            job.phase = INQUEUE
     for uid, pod in session.state.assumed.items():
         if (task := session.tasks.get(uid)) and task.job in session.jobs and task.status is TaskStatus.PENDING:
             session.move(task, TaskStatus.BINDING, pod.node_name)

@@ -8,6 +8,7 @@ from __future__ import annotations
 import time
 from collections import Counter
 from functools import partial
+from operator import attrgetter
 from typing import TYPE_CHECKING, Final
 
 from scheduler.api import volcano as api
@@ -15,7 +16,7 @@ from scheduler.api.resource_names import CPU, MEMORY
 from scheduler.api.times import parse_time
 from scheduler.metrics.instruments import Gauge, Histogram, Spec, exponential_buckets
 from scheduler.volcano.model.resource import Resource
-from scheduler.volcano.model.result import SessionResult
+from scheduler.volcano.model.result import SessionResult, changed_keys
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -27,6 +28,14 @@ _Series = dict[tuple[str, ...], float]
 
 _QUEUE: Final = ("queue_name",)
 _JOB: Final = ("job_name", "queue", "job_namespace")
+_NAME, _NAMESPACE = attrgetter("group.metadata.name"), attrgetter("group.metadata.namespace")
+_LABEL_FIELDS: Final = {
+    "job_id": _NAME,
+    "job_name": _NAME,
+    "job_ns": _NAMESPACE,
+    "job_namespace": _NAMESPACE,
+    "queue": attrgetter("queue"),
+}
 _AMOUNTS: Final[Mapping[str, Callable[[QueueResult], Resource | None]]] = {
     "allocated": lambda queue: queue.allocated,
     "request": lambda queue: queue.request,
@@ -43,7 +52,9 @@ class VolcanoMetrics:
     def __init__(self, handle: Handle) -> None:
         self._metrics = handle.metrics
         self._last = SessionResult()
-        self._retries: dict[str, int] = {}
+        self._sessions = 0
+        self._earlier_retries: dict[str, tuple[int, int]] = {}
+        """By UID, a job's retries before its current result, and the number of sessions before that result."""
         self._bound_at: dict[str, float] = {}
         self._session = self._latency("e2e", "a session", (), (1, 5000, 20))
         self._action = self._latency("action", "an action", ("action",), (1, 2000, 20))
@@ -54,7 +65,8 @@ class VolcanoMetrics:
 
     def observe(self, result: SessionResult) -> None:
         """Record a session."""
-        self._last, now = result, time.time()
+        self._follow_jobs(result)
+        self._last, self._sessions, now = result, self._sessions + 1, time.time()
         self._session.labels().observe(1000 * result.seconds)
         for action, seconds in result.action_seconds.items():
             self._action.labels(action).observe(1000 * seconds)
@@ -64,9 +76,22 @@ class VolcanoMetrics:
             if job := result.jobs.get(placement.job):
                 self._bound_at[_uid(job)] = now
                 self._job.labels().observe(1000 * (now - _created(job)))
-        self._retries = {_uid(job): self._retries.get(_uid(job), 0) + _waits(job) for job in result.jobs.values()}
-        for uid in self._bound_at.keys() - self._retries.keys():
-            del self._bound_at[uid]
+
+    def _follow_jobs(self, result: SessionResult) -> None:
+        for key in changed_keys(self._last.jobs, result.jobs):
+            old, new = self._last.jobs.get(key), result.jobs.get(key)
+            if old is not None and new is not None and _uid(old) == _uid(new):
+                self._earlier_retries[_uid(new)] = self._retries(old), self._sessions
+                continue
+            if old is not None:
+                self._earlier_retries.pop(_uid(old), None)
+                self._bound_at.pop(_uid(old), None)
+            if new is not None:
+                self._earlier_retries[_uid(new)] = 0, self._sessions
+
+    def _retries(self, job: JobResult) -> int:
+        retries, sessions = self._earlier_retries[_uid(job)]
+        return retries + _waits(job) * (self._sessions - sessions)
 
     def _add_queue_gauges(self) -> None:
         for name in _AMOUNTS:
@@ -94,7 +119,7 @@ class VolcanoMetrics:
             return 1000 * (self._bound_at[_uid(job)] - _created(job)) if _uid(job) in self._bound_at else None
 
         add("job_share", "A job's dominant share", ("job_ns", "job_id"), lambda job: self._last.job_shares.get(job.key))
-        add("job_retry_counts", "Sessions that left a job unready", ("job_id",), lambda job: self._retries[_uid(job)])
+        add("job_retry_counts", "Sessions that left a job unready", ("job_id",), self._retries)
         add("unschedule_task_count", "Required pods without a place", ("job_id",), lambda job: job.unready)
         add("unschedule_job_count", "Jobs that have pods and are not ready", (), _waits)
         add("e2e_job_scheduling_start_time", "When a job was created", _JOB, _created)
@@ -104,11 +129,10 @@ class VolcanoMetrics:
     def _sum_over_jobs(self, labels: tuple[str, ...], value_of: Callable[[JobResult], float | None]) -> _Series:
         """Return one series per label set. `job_id` has no namespace, so jobs of the same name add up."""
         series: _Series = {} if labels else {(): 0}
+        fields = [_LABEL_FIELDS[label] for label in labels]
         for job in self._last.jobs.values():
             if (value := value_of(job)) is not None:
-                meta = job.group.metadata
-                known = {"job_ns": meta.namespace, "job_namespace": meta.namespace, "queue": job.queue}
-                key = tuple(known.get(label, meta.name) for label in labels)
+                key = tuple([field(job) for field in fields])
                 series[key] = series.get(key, 0) + value
         return series
 

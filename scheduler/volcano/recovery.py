@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
 from typing import TYPE_CHECKING, Final
 
 from scheduler.cache.changes import Change
@@ -59,14 +59,7 @@ class Recovery:
     @contextmanager
     def without_new_work(self) -> Iterator[None]:
         """Hide the pending tasks of other jobs, whose demand would reduce the share that the gangs started with."""
-        contenders = self.contenders()
-        with ExitStack() as undo:
-            for key, job in self._cache.jobs.items():
-                if key not in contenders:
-                    for task in list(job.with_status(TaskStatus.PENDING)):
-                        if not self._state.is_assumed(task.uid):
-                            undo.callback(job.move, task, task.status, task.node)
-                            job.move(task, TaskStatus.UNKNOWN, "")
+        with self._cache.only(self.contenders()):
             yield
 
     def _is_incomplete(self, job: Job) -> bool:

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from scheduler.api.conditions import is_terminal
 from scheduler.cache.changes import Change
 from scheduler.cache.objects import NOT_LISTED
-from scheduler.cycle.group.executor import PlanExecutor, filter_inputs
+from scheduler.cycle.group.executor import PlanExecutor
 from scheduler.cycle.group.holds import Holds
 from scheduler.cycle.group.retries import Retries
 from scheduler.cycle.group.trigger import PERIOD, Trigger
@@ -23,8 +23,8 @@ from scheduler.volcano.cache import JobCache
 from scheduler.volcano.engine import Engine
 from scheduler.volcano.eviction_loops import EvictionLoops
 from scheduler.volcano.evictions import Evictions
-from scheduler.volcano.kinds import DISRUPTION_BUDGETS, RESOURCE_QUOTAS, WATCHES
-from scheduler.volcano.model.result import Hold, SessionResult, SkippedJob
+from scheduler.volcano.kinds import WATCHES
+from scheduler.volcano.model.result import Hold, SessionResult, SkippedJob, changed_keys
 from scheduler.volcano.model.task import TaskStatus
 from scheduler.volcano.recovery import Recovery
 
@@ -41,6 +41,9 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 _RETRY_AFTER_ERROR: Final = 5.0
+DIAGNOSES: Final = 50
+"""The number of unchanged, blocked groups whose messages a session of the scheduling loop renews."""
+
 _SYNC_PATIENCE: Final = 5.0
 """Seconds that ordinary pods wait at startup for the lists that reveal partly bound gangs."""
 
@@ -77,6 +80,8 @@ class VolcanoRunner:
         self._timer: asyncio.TimerHandle | None = None
         self._started = self._leading = False
         self._has_waiting_jobs = False
+        self._post_filtered: list[int] = []
+        """The versions of the objects that the last `_post_filter` saw."""
         self._recovery = Recovery(scheduler.state, self.cache, clock)
         self._install(conf, Engine(conf, self._handle, name, self.cache))
 
@@ -154,8 +159,7 @@ class VolcanoRunner:
         self.cache.refresh()
         inputs = [self.blocked, self.cache.version, state.nodes.log.end_of(int(Change.ALLOCATABLE))]
         if self._has_waiting_jobs:
-            inputs += filter_inputs(state, self.engine.profile)
-            inputs += [state.objects.version(kind.key) for kind in (RESOURCE_QUOTAS, DISRUPTION_BUDGETS)]
+            inputs += self.engine.inputs()
         return inputs
 
     def _run_turn(self) -> None:
@@ -166,17 +170,17 @@ class VolcanoRunner:
             if not self._leading and not self.blocked:
                 self._leading = True  # The previous leader may have stopped in the middle of any gang.
                 self._recovery.update(self.cache.jobs)
-            progress = bool(self._run(self._trigger.budget).binds)
+            progress = bool(self._run(self._trigger.budget, DIAGNOSES).binds)
         finally:
             self._trigger.rest(start, progress=progress)
 
-    def _run(self, budget: float) -> SessionResult:
+    def _run(self, budget: float, diagnoses: int | None = None) -> SessionResult:
         self._recovery.update(self.retries.end_due())
         if self.blocked:
             return self._report_blocked()
         completed = self._complete_gangs()
         deadline = self._clock() + budget
-        result = self._search(lambda _job: self._clock() < deadline)
+        result = self._search(lambda _job: self._clock() < deadline, diagnoses)
         self._has_waiting_jobs = any(job.waiting or job.holds for job in result.jobs.values())
         self._trigger.searched(self._inputs())
         if self._clock() >= deadline:
@@ -214,7 +218,7 @@ class VolcanoRunner:
             return SessionResult()
         contenders = self._recovery.contenders()
         with self._recovery.without_new_work():
-            result = self._search(lambda job: job.key in contenders)
+            result = self._search(lambda job: job.key in contenders, 0)
         if (plan := result.plan) is not None:  # Evictions need the true shares, so they are left to the full session.
             binding = [commit for commit in plan.commits if commit.of(OperationKind.ALLOCATE)]
             others = [op for commit in plan.commits if commit not in binding for op in commit.operations]
@@ -222,7 +226,7 @@ class VolcanoRunner:
         self._execute(result)
         return result
 
-    def _search(self, wanted: Callable[[Job], bool]) -> SessionResult:
+    def _search(self, wanted: Callable[[Job], bool], diagnoses: int | None) -> SessionResult:
         """Run the engine. If it raises, the state is unchanged and the result has no plan."""
 
         def eligible(job: Job) -> bool:
@@ -230,7 +234,9 @@ class VolcanoRunner:
             return wanted(job) and self._pause_reason(job.key) is None
 
         try:
-            return self.engine.run_session(eligible=eligible, evicting=self.evicting, admitted=self._recovery.gangs)
+            return self.engine.run_session(
+                eligible=eligible, evicting=self.evicting, admitted=self._recovery.gangs, diagnoses=diagnoses
+            )
         except Exception as exc:
             log.exception("The Volcano session failed")
             self._scheduler.metrics.plugin_errors.labels("Volcano", "Session").inc()
@@ -248,8 +254,11 @@ class VolcanoRunner:
     def _post_filter(self, result: SessionResult) -> None:
         """Let plugins release what they hold for the jobs that the session tried and could not place."""
         plugins = [plugin for plugin in self.engine.profile.plugins.values() if isinstance(plugin, GroupPostFilter)]
-        for key, job in result.jobs.items():
-            if job.waiting and not job.deferred and self._pause_reason(key) is None:
+        before, objects = self._post_filtered, self._scheduler.state.objects
+        self._post_filtered = [objects.version(kind.key) for plugin in plugins for kind in plugin.watches]
+        done = self.last.jobs if self.last is not None and before == self._post_filtered else {}
+        for key in changed_keys(done, result.jobs):
+            if (job := result.jobs.get(key)) and job.waiting and not job.deferred and self._pause_reason(key) is None:
                 pods = [task.pod for task in job.waiting if task.pod.uid not in self._holds.pods]
                 for plugin in plugins:
                     plugin.group_post_filter(pods)

@@ -25,7 +25,8 @@ def backfill(session: Session) -> None:
     for placement in list(session.result.pipelined.values()):
         if (task := session.tasks[placement.pod.uid]).best_effort:
             unpipeline(session, task)
-    jobs = by_queue(job for job in session.jobs.values() if job.pending_best_effort and session.is_active(job))
+    unplaced = session.jobs.unplaced().values()
+    jobs = by_queue(job for job in unplaced if job.pending_best_effort and session.is_active(job))
     for job in [job for queue in session.order.queues(jobs).drain() for job in session.order.jobs(jobs[queue.name])]:
         if session.take_turn(job):
             with session.isolate(job):

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from scheduler.api.volcano import INQUEUE
 from scheduler.concurrency.suspension import checkpoint
+from scheduler.volcano.actions.screen import Screen
 from scheduler.volcano.actions.turns import take_turns
 
 if TYPE_CHECKING:
@@ -23,9 +24,13 @@ def enqueue(session: Session) -> None:
             job.phase = INQUEUE
         return False
 
-    take_turns(session, pending_groups(session), admit, skip_overused=False)
+    def is_rejected(job: Job, _needs: object) -> bool:
+        return job.min_resources is not None and session.tiers.check_enqueueable(job) is not None
+
+    screen = Screen(session, is_rejected, frees=False)
+    take_turns(session, pending_groups(session), admit, skip_overused=False, screen=screen)
 
 
 def pending_groups(session: Session) -> list[Job]:
     """Return the jobs that wait for admission and are well formed."""
-    return [job for job in session.jobs.values() if job.is_pending() and not job.error]
+    return [job for job in session.jobs.unplaced().values() if job.is_pending() and not job.error]

@@ -25,12 +25,14 @@ NEVER: Final = "Never"
 
 def starving_jobs(session: Session) -> dict[str, list[Job]]:
     """Return the jobs that may evict, by queue."""
-    starving = []
-    for job in session.waiting_jobs():
+
+    def is_starving(job: Job) -> bool:
+        starving = False
         with session.isolate(job):
-            if session.tiers.job_starving(job):
-                starving.append(job)
-    return by_queue(starving)
+            starving = session.tiers.job_starving(job)
+        return starving  # noqa: RET504 - `isolate` catches exceptions
+
+    return by_queue(filter(session.by_demand(is_starving), session.waiting_jobs()))
 
 
 def worth_trying(session: Session, task: Task) -> Mask:

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from functools import partial
+from itertools import filterfalse
 from typing import TYPE_CHECKING, Final
 
 from scheduler.framework.names import NODE_UNSCHEDULABLE
 from scheduler.volcano.actions.eviction import NEVER, VictimPool, evict_for, starving_jobs, worth_trying
+from scheduler.volcano.actions.screen import Room, Screen
 from scheduler.volcano.actions.search import ERROR_CACHE, NodeSearch
 from scheduler.volcano.model.task import TaskStatus
 from scheduler.volcano.session.statement import Statement
@@ -14,6 +16,7 @@ from scheduler.volcano.session.statement import Statement
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
 
+    from scheduler.volcano.blocked import Need
     from scheduler.volcano.model.job import Job
     from scheduler.volcano.model.task import Task
     from scheduler.volcano.nodes.fit import Fit, Mask
@@ -26,14 +29,21 @@ def preempt(session: Session) -> None:
     """Run both passes for each queue that has starving jobs."""
     starving, preemption = starving_jobs(session), _Preemption(session)
     for queue in session.order.queues(starving).drain():
-        members = (job for job in session.jobs.values() if job.queue == queue.name)
+        members = session.jobs.usage[queue.name].jobs.values()
         pool = VictimPool(session, members, _EVICTABLE, partial(_victims, session, same_job=False))
-        for job in session.order.jobs(starving[queue.name]):
+        screen = Screen(session, partial(preemption.is_futile, pool), frees=True)
+        for job in _in_order(session, starving[queue.name], screen):
             evict_for(session, job, pool, partial(preemption.place, pool))
-        for job in session.order.jobs(starving[queue.name]):
+        screen = Screen(session, partial(preemption.is_futile, None), frees=True)
+        for job in _in_order(session, starving[queue.name], screen):
             if session.take_turn(job):
                 with session.isolate(job):
                     preemption.within(job)
+
+
+def _in_order(session: Session, jobs: list[Job], screen: Screen) -> Iterator[Job]:
+    if screen.remaining(jobs):
+        yield from filterfalse(screen.skips, session.order.jobs(jobs))
 
 
 def _victims(session: Session, task: Task, tasks: list[Task], *, same_job: bool) -> Sequence[Task]:
@@ -46,11 +56,29 @@ class _Preemption:
         self._session = session
         self._cache_errors = session.conf.action_arguments("preempt").get_bool(ERROR_CACHE, default=True)
         self._rejected: dict[tuple[str, str], Mask] = {}
+        self._room = Room(session)
+
+    def is_futile(self, pool: VictimPool | None, job: Job, needs: Sequence[Need]) -> bool:
+        """Return whether `place` fails for every task. Without a pool, the victims are the job's own tasks."""
+        if pool is None and job.count(*_EVICTABLE):
+            pool = self._own_pool(job)
+        return not any(self._may_place(pool, need) for need in needs if need.task.pod.preemption_policy != NEVER)
+
+    def _may_place(self, pool: VictimPool | None, need: Need) -> bool:
+        task, allocatable = need.task, self._allocatable(need.task)
+        if allocatable and self._room.slots(need):
+            return True
+        if pool is None or not (rows := pool.occupied & ~pool.hopeless(task)).any():
+            return False
+        options = pool.options(task, (rows & self._room.nodes(need)).nonzero()[0])
+        return any(next(victims, None) for _, victims in options)
+
+    def _own_pool(self, job: Job) -> VictimPool:
+        return VictimPool(self._session, [job], _EVICTABLE, partial(_victims, self._session, same_job=True))
 
     def within(self, job: Job) -> None:
         """Replace a job's tasks by its pending ones, committing each, until one finds no place."""
-        session = self._session
-        pool = VictimPool(session, [job], _EVICTABLE, partial(_victims, session, same_job=True))
+        session, pool = self._session, self._own_pool(job)
         for task in session.pending_tasks(job):
             with Statement(session, job) as statement:
                 if not self.place(pool, statement, task):

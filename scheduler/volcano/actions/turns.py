@@ -5,6 +5,9 @@ from __future__ import annotations
 import heapq
 from typing import TYPE_CHECKING
 
+from scheduler.volcano.actions.screen import Screen
+from scheduler.volcano.model.task import TaskStatus
+
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
 
@@ -20,20 +23,34 @@ def by_queue(jobs: Iterable[Job]) -> dict[str, list[Job]]:
     return groups
 
 
-def take_turns(session: Session, jobs: Iterable[Job], turn: Callable[[Job], bool], *, skip_overused: bool) -> None:
-    """Call `turn` with the first job of the first queue until none is left. It returns True for another turn."""
-    keys = {name: sorted(map(session.order.job_key, members)) for name, members in by_queue(jobs).items()}
+def take_turns(
+    session: Session,
+    jobs: Iterable[Job],
+    turn: Callable[[Job], bool],
+    *,
+    skip_overused: bool,
+    screen: Screen | None = None,
+) -> None:
+    """Call `turn` with the first job of the first queue until none is left. It returns True for another turn.
+
+    A queue stays first until a turn has an effect, so the jobs that `screen` skips cannot influence the order.
+    """
+    screen = screen or Screen(session, lambda _job, _needs: False, frees=False)
+    members = by_queue(jobs)
+    keys = {name: sorted(map(session.order.job_key, screen.remaining(each))) for name, each in members.items()}
     queues = session.order.queues(keys)
     for queue in queues.drain():
         waiting = keys[queue.name]
-        if not waiting:
-            continue
-        if skip_overused and (hold := session.check_overused(queue)):
-            for *_, key in waiting:
-                session.held(session.jobs[key], hold)
-            continue
-        job = session.jobs[heapq.heappop(waiting)[-1]]
-        with session.isolate(job):
-            if turn(job):
-                heapq.heappush(waiting, session.order.job_key(job))
-        queues.push(queue)
+        hold = session.check_overused(queue) if waiting and skip_overused else None
+        while waiting:
+            job = session.jobs[heapq.heappop(waiting)[-1]]
+            if screen.skips(job) or session.held(job, hold):
+                continue
+            before = job.phase, job.count(TaskStatus.PENDING)
+            with session.isolate(job):
+                if turn(job):
+                    heapq.heappush(waiting, session.order.job_key(job))
+            if before != (job.phase, job.count(TaskStatus.PENDING)):
+                screen.changed()
+                queues.push(queue)
+                break

@@ -78,6 +78,12 @@ def dry_run(state: ClusterState, runner: VolcanoRunner, key: str, changes: Seque
                         pods[task.uid] = replace(pod, gates=()) if suggestion.kind == "removeGates" else pod
         groups = [] if group is job.group else [group]
         result = runner.engine.run_session(
-            dry_run=True, evicting=runner.evicting, groups=groups, queues=[*queues.values()], pods=[*pods.values()]
+            dry_run=True,
+            evicting=runner.evicting,
+            groups=groups,
+            queues=[*queues.values()],
+            pods=[*pods.values()],
+            diagnoses=0,
+            focus=[key],
         )
     return Outcome(job, result, state.assumed)

@@ -6,8 +6,9 @@ from collections import Counter
 from typing import TYPE_CHECKING, Final
 
 from scheduler.api.quantity import parse
+from scheduler.api.resource_names import EPHEMERAL_STORAGE
 from scheduler.api.times import parse_time
-from scheduler.api.volcano import DEFAULT_QUEUE, PENDING, PodGroup
+from scheduler.api.volcano import DEFAULT_QUEUE, INQUEUE, PENDING, RUNNING, PodGroup
 from scheduler.volcano.model.resource import EMPTY, MAX_AMOUNT, Resource
 from scheduler.volcano.model.task import ALLOCATED_STATUSES, TaskStatus
 
@@ -46,14 +47,16 @@ class _Total:
 class Job:
     """A gang. It outlives sessions, which undo their changes to it.
 
-    `ready_count` counts allocated and succeeded tasks. `version` increases with every change to the group or the tasks.
+    `ready_count` counts allocated and succeeded tasks. `version` increases with every change, even a tentative
+    one, which also adds the key to `changed`. The cache increases `revision` for the changes that matter to decisions.
     """
 
-    def __init__(self, key: str) -> None:
+    def __init__(self, key: str, changed: dict[str, None] | None = None) -> None:
         self.key = key
+        self._changed = {} if changed is None else changed
         self.namespace, _, self.name = key.partition("/")
         self.tasks: dict[str, Task] = {}
-        self.priority = self.ready_count = self.version = 0
+        self.priority = self.ready_count = self.version = self.revision = 0
         self._allocated, self._pending, self._gated = _Total(), _Total(), _Total()
         self.schedulers: Counter[str] = Counter()
         """The number of tasks by scheduler name."""
@@ -62,10 +65,24 @@ class Job:
         self.pending_best_effort = 0
         self.set_group(NO_GROUP)
 
+    @property
+    def phase(self) -> str:
+        """The group's phase, including an admission that its status does not show yet."""
+        return self._phase
+
+    @phase.setter
+    def phase(self, phase: str) -> None:
+        self._phase = phase
+        self.touch()
+
+    def touch(self) -> None:
+        """Note a change."""
+        self.version += 1
+        self._changed[self.key] = None
+
     def set_group(self, group: PodGroup) -> None:
         """Read the PodGroup. If it cannot be scheduled as written, `error` says why."""
         spec, created = group.spec, group.metadata.creation_timestamp
-        self.version += 1
         self.group = group
         self.queue = spec.queue or DEFAULT_QUEUE
         self.phase = group.status.phase or PENDING
@@ -135,6 +152,18 @@ class Job:
         return self._pending.value()
 
     @property
+    def reserved(self) -> Resource:
+        """The part of an admitted job's minResources that it does not use yet.
+
+        As in Volcano, ephemeral storage is not reserved, and a running job below minMember reserves nothing.
+        """
+        running = self.phase == RUNNING and self.count(*ALLOCATED_STATUSES) >= self.min_member
+        if self.min_resources is None or not (running or self.phase == INQUEUE):
+            return EMPTY
+        unused = self.min_resources.excess(self.allocated)
+        return self.without_gated(Resource({n: amount for n, amount in unused.items() if n != EPHEMERAL_STORAGE}))
+
+    @property
     def valid_count(self) -> int:
         """The number of tasks that are ready or may become so."""
         return self.ready_count + self.count(TaskStatus.PENDING, TaskStatus.PIPELINED)
@@ -146,7 +175,7 @@ class Job:
 
     def is_pending(self) -> bool:
         """Return whether the group still has to be enqueued."""
-        return self.phase == PENDING
+        return self._phase == PENDING
 
     def is_ready(self) -> bool:
         """Return whether minMember is met. Pending BestEffort tasks count."""
@@ -197,7 +226,7 @@ class Job:
 
     def _account(self, task: Task, sign: int) -> None:
         status = task.status
-        self.version += 1
+        self.touch()
         if sign > 0:
             self._by_status.setdefault(status, {})[task.uid] = task
         elif len(self._by_status[status]) == 1:

@@ -9,6 +9,8 @@ import msgspec
 from scheduler.volcano.model.resource import EMPTY, Resource
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
+
     from scheduler.api.volcano import PodGroup, PodGroupCondition, Queue
     from scheduler.cache.pods import PodInfo
     from scheduler.cycle.group.transaction import Plan
@@ -144,7 +146,7 @@ class SessionResult(msgspec.Struct, kw_only=True):
     shared_queues: set[str] = set()
     """The queues in which another scheduler's jobs hold resources, which `queues` does not count."""
     total: Resource = EMPTY
-    job_shares: dict[str, float] = {}
+    job_shares: Mapping[str, float] = {}
     events: list[GroupEvent] = []
     errors: list[str] = []
     """Exceptions that were contained."""
@@ -154,3 +156,9 @@ class SessionResult(msgspec.Struct, kw_only=True):
     action_seconds: dict[str, float] = {}
     plugin_seconds: dict[tuple[str, str], float] = {}
     """By plugin, and OnSessionOpen or OnSessionClose."""
+
+
+def changed_keys(before: Mapping[str, object], after: Mapping[str, object]) -> list[str]:
+    """Return the keys that were added or removed, or whose value is another object."""
+    old = before.get
+    return [key for key, value in after.items() if old(key) is not value] + [key for key in before if key not in after]

@@ -6,7 +6,7 @@ amounts are derived from it with two offsets, so opening a session copies nothin
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 import numpy.typing as npt
@@ -29,6 +29,8 @@ if TYPE_CHECKING:
     from scheduler.volcano.nodes.fit import Rows
 
 _Offsets = dict[str, npt.NDArray[np.float64]]
+_ROUNDING: Final = 1 + 1e-12
+"""Keeps a quotient of amounts above 2^53 from being rounded below a whole number."""
 
 
 def demand(usage: Usage) -> dict[str, int]:
@@ -92,6 +94,14 @@ class NodeColumns(Participant):
             if some(mask):
                 rejections.append(Rejection(unschedulable(f"Insufficient {name}").by(NODE_RESOURCES_FIT), mask))
         return rejections
+
+    def slots(self, pod: PodInfo) -> npt.NDArray[np.float64]:
+        """Return an upper bound on the number of such pods that each node's future idle resources can hold."""
+        slots = np.full(self.table.size, np.inf)
+        for name, amount in demand(pod.usage).items():
+            if amount > 0:
+                np.minimum(slots, self._free(pod, name, self._all, self._future_offsets) / float(amount), out=slots)
+        return np.floor(slots.clip(min=0) * _ROUNDING)
 
     def candidates(self, pod: PodInfo, rows: Rows) -> tuple[Rows, bool]:
         """Narrow rows that passed `insufficient` to those where the pod fits now, and return whether there are any.

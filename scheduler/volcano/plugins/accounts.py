@@ -2,19 +2,17 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
 from scheduler.api.resource_names import CPU, MEMORY
 from scheduler.api.volcano import ROOT_QUEUE
 from scheduler.volcano.model.resource import EMPTY, UNLIMITED, Resource
-from scheduler.volcano.plugins.admission import reserved_by
+from scheduler.volcano.model.roster import Roster
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
 
-    from scheduler.volcano.model.job import Job
     from scheduler.volcano.model.queue import QueueInfo
     from scheduler.volcano.session.plugin import SessionView
 
@@ -58,7 +56,7 @@ def flat_accounts(session: SessionView) -> dict[str, Account]:
         name: Account(queue, (shared + queue.guarantee).capped(_declared_capability(queue, _NO_LIMIT)))
         for name, queue in session.queues.items()
     }
-    _add_usage(accounts, session.jobs.values())
+    _add_usage(accounts, Roster.of(session.jobs))
     return accounts
 
 
@@ -94,7 +92,7 @@ def tree_accounts(session: SessionView) -> dict[str, Account]:
         deserved = queue.deserved.at_least(queue.guarantee)
         accounts[name] = Account(queue, EMPTY, (accounts[ROOT_QUEUE],), deserved, error=error)
     accounts[ROOT_QUEUE].deserved = Resource.total(accounts[q.name].deserved for q in children.get(ROOT_QUEUE, []))
-    _add_usage(accounts, session.jobs.values())
+    _add_usage(accounts, Roster.of(session.jobs))
     return accounts
 
 
@@ -129,16 +127,10 @@ def _declared_capability(queue: QueueInfo, inherited: Resource) -> Resource:
     return Resource(dict(inherited.items()) | own)
 
 
-def _add_usage(accounts: Mapping[str, Account], jobs: Iterable[Job]) -> None:
-    by_queue: defaultdict[str, list[Job]] = defaultdict(list)
-    for job in jobs:
-        by_queue[job.queue].append(job)
-    for name, members in by_queue.items():
-        allocated = Resource.total(job.allocated for job in members)
-        pending = Resource.total(job.pending_request for job in members)
-        minimums = [(job, job.min_resources) for job in members if job.min_resources is not None]
-        inqueue = Resource.total(reserved_by(job) for job, _ in minimums)
-        essential = Resource.total(job.allocated.capped(minimum, missing=0) for job, minimum in minimums)
+def _add_usage(accounts: Mapping[str, Account], jobs: Roster) -> None:
+    for name, usage in jobs.usage.items():
+        allocated, pending = usage.allocated.value(), jobs.pending(name)
+        inqueue, essential = usage.reserved.value(), usage.essential.value()
         for account in accounts[name].lineage:
             account.allocated += allocated
             account.request += allocated + pending

@@ -4,30 +4,20 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from scheduler.api.resource_names import EPHEMERAL_STORAGE
-from scheduler.api.volcano import INQUEUE, RUNNING, UNSCHEDULABLE
-from scheduler.volcano.model.resource import EMPTY, Resource
+from scheduler.api.volcano import UNSCHEDULABLE
 from scheduler.volcano.model.result import GroupEvent, Hold
-from scheduler.volcano.model.task import ALLOCATED_STATUSES
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from scheduler.volcano.model.job import Job
+    from scheduler.volcano.model.resource import Resource
     from scheduler.volcano.session.plugin import SessionView
 
 
 def reserved_by(job: Job) -> Resource:
-    """Return the part of an admitted job's minResources that it does not use yet.
-
-    As in Volcano, ephemeral storage is not reserved, and a running job below minMember reserves nothing.
-    """
-    if job.min_resources is None:
-        return EMPTY
-    if job.phase == INQUEUE or (job.phase == RUNNING and job.count(*ALLOCATED_STATUSES) >= job.min_member):
-        unused = job.min_resources.excess(job.allocated)
-        return job.without_gated(Resource({n: amount for n, amount in unused.items() if n != EPHEMERAL_STORAGE}))
-    return EMPTY
+    """Return `job.reserved`."""
+    return job.reserved
 
 
 def overflow(used: Resource, request: Resource, limit: Resource) -> dict[str, float]:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from scheduler.api.volcano import INQUEUE
 from scheduler.volcano.model.resource import EMPTY, Resource
 from scheduler.volcano.model.result import Hold
-from scheduler.volcano.plugins.admission import listing, overflow, reject, reserved_by
+from scheduler.volcano.model.roster import Roster
+from scheduler.volcano.plugins.admission import listing, overflow, reject
 from scheduler.volcano.session.plugin import JobEnqueueable, SessionView, Vote
 
 if TYPE_CHECKING:
@@ -23,11 +23,7 @@ class Overcommit(JobEnqueueable):
     def __init__(self, option: PluginOption, session: SessionView) -> None:
         super().__init__(option, session)
         self._idle = session.total * option.arguments.get_float("overcommit-factor", _DEFAULT_FACTOR) - session.used
-        self._inqueue = Resource.total(
-            _minimum(job) if job.phase == INQUEUE else reserved_by(job)
-            for job in session.jobs.values()
-            if job.min_resources is not None
-        )
+        self._inqueue = Roster.of(session.jobs).admitted.value()
 
     def job_enqueueable(self, job: Job) -> Vote | Hold:
         """Permit the job if the cluster has room for it and for the jobs admitted before."""
@@ -39,8 +35,4 @@ class Overcommit(JobEnqueueable):
 
     def job_enqueued(self, job: Job) -> None:
         """Reserve the job's minResources."""
-        self._inqueue += _minimum(job)
-
-
-def _minimum(job: Job) -> Resource:
-    return job.without_gated(job.min_resources or EMPTY)
+        self._inqueue += job.without_gated(job.min_resources or EMPTY)

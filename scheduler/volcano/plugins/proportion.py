@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from scheduler.concurrency.suspension import checkpoint
 from scheduler.volcano.model.resource import EMPTY, Resource
+from scheduler.volcano.model.roster import Roster
 from scheduler.volcano.plugins.accounts import Account, flat_accounts
 from scheduler.volcano.plugins.admission import overflow
 from scheduler.volcano.plugins.queue_policy import QueuePolicy, check_capability, share_hold
@@ -26,7 +27,7 @@ class Proportion(QueuePolicy, Overused):
     def __init__(self, option: PluginOption, session: SessionView) -> None:
         super().__init__(option, session)
         self.accounts = flat_accounts(session)
-        self._active = {job.queue for job in session.jobs.values()}
+        self._active = set(Roster.of(session.jobs).usage)
         _divide(session.total, [self.accounts[name] for name in sorted(self._active)])
 
     def share(self, account: Account) -> float:

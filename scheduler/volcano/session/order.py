@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from functools import cmp_to_key
+from functools import cache, cmp_to_key
 from typing import TYPE_CHECKING, TypeVar
 
 from scheduler.config.volcano.types import Switch
+from scheduler.volcano.model.task import TaskStatus
 from scheduler.volcano.session.heap import Heap
 from scheduler.volcano.session.plugin import JobOrder, Plugin, QueueOrder, TaskOrder, VictimQueueOrder
 from scheduler.volcano.session.tiers import Hook, PluginCallError, call
@@ -37,27 +38,35 @@ class Order:
         report: Callable[[Exception], object],
     ) -> None:
         self._jobs, self._queues, self._report = session.jobs, session.queues, report
+        self._job_keys: dict[Job, tuple[int, JobKey]] = {}
         self._job_order = Hook(conf, plugins, JobOrder, Switch.JOB_ORDER)
         self._task_order = Hook(conf, plugins, TaskOrder, Switch.TASK_ORDER)
         self._queue_order = Hook(conf, plugins, QueueOrder, Switch.QUEUE_ORDER)
         self._victim_queue_order = Hook(conf, plugins, VictimQueueOrder)
 
-    def queues(self, names: Iterable[str]) -> Heap[QueueInfo]:
-        """Return a heap of the named queues."""
+    def queues(self, names: Iterable[str], version: Callable[[], int] | None = None) -> Heap[QueueInfo]:
+        """Return a heap of the named queues. Comparisons are reused while `version` returns the same number."""
+        if version is not None:
+            cached = cache(lambda left, right, _version: self._queue_before(left, right))
+            return Heap(
+                lambda left, right: cached(left, right, version()), map(self._queues.__getitem__, sorted(names))
+            )
         return Heap(self._queue_before, (self._queues[name] for name in sorted(names)))
 
     def job_key(self, job: Job) -> JobKey:
         """Return a sort key, valid until the job's tasks change. It ends with the job's key."""
-        return self._answers(self._job_order, lambda plugin: plugin.job_key(job)), job.created, job.key
+        known = self._job_keys.get(job)
+        if known is None or known[0] != job.version:
+            answers = self._answers(self._job_order, lambda plugin: plugin.job_key(job))
+            known = self._job_keys[job] = job.version, (answers, job.created, job.key)
+        return known[1]
 
     def jobs(self, jobs: Iterable[Job]) -> Iterator[Job]:
         """Yield jobs in order, while evictions may change those that remain."""
-        keys: dict[tuple[Job, int], JobKey] = {}
-
-        def key(job: Job) -> JobKey:
-            return keys.get((job, job.version)) or keys.setdefault((job, job.version), self.job_key(job))
-
-        return Heap(lambda left, right: key(left) < key(right), sorted(jobs, key=key)).drain()
+        ordered = sorted(jobs, key=self.job_key)
+        if not any(job.with_status(TaskStatus.BOUND) or job.with_status(TaskStatus.RUNNING) for job in ordered):
+            return iter(ordered)
+        return Heap(lambda left, right: self.job_key(left) < self.job_key(right), ordered).drain()
 
     def tasks(self, tasks: Iterable[Task]) -> list[Task]:
         """Return tasks in order."""

@@ -42,13 +42,16 @@ class SessionView(Protocol):
 
     state: ClusterState
     nodes: SessionNodes
-    jobs: Mapping[str, Job]
     queues: Mapping[str, QueueInfo]
     total: Resource
     used: Resource
     """The sum over all nodes when the session opened."""
     now: float
     result: SessionResult
+
+    @property
+    def jobs(self) -> Mapping[str, Job]:
+        """The jobs by key. `Roster.of` returns their totals."""
 
     @property
     def order(self) -> VictimOrder:

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from scheduler.api import volcano as api
 from scheduler.volcano.model.resource import Resource
 from scheduler.volcano.model.result import INVALID_HIERARCHY, Hold, JobResult, QueueResult, WaitingTask
+from scheduler.volcano.model.roster import QueueUsage, Sum
 from scheduler.volcano.model.task import TaskStatus
 from scheduler.volcano.session.session import JobNotes
 
@@ -33,14 +34,18 @@ _READY: Final = api.PodGroupCondition(
 
 def queue_results(session: Session) -> dict[str, QueueResult]:
     """Return the allocated and requested resources of every queue."""
-    jobs: dict[str, list[JobResult]] = defaultdict(list)
-    for job in session.result.jobs.values():
-        jobs[job.queue].append(job)
+    usage = defaultdict(QueueUsage, session.jobs.usage)
+    sums = {name: (Sum(usage[name].allocated), Sum(usage[name].pending)) for name in session.queues}
+    for key in session.moved_jobs():
+        before, after = session.jobs.entries[key], session.result.jobs[key]
+        allocated, pending = sums[before.queue]
+        allocated.add(before.allocated, -1)
+        allocated.add(after.allocated)
+        pending.add(before.pending, -1)
+        pending.add(after.pending)
     results = {}
-    for name, queue in session.queues.items():
-        allocated = Resource.total(job.allocated for job in jobs[name])
-        pending = Resource.total(job.pending for job in jobs[name] if job.waiting)
-        results[name] = QueueResult(queue.queue, allocated, allocated + pending)
+    for name, (allocated, pending) in sums.items():
+        results[name] = QueueResult(session.queues[name].queue, allocated.value(), allocated.value() + pending.value())
     return results
 
 

@@ -13,6 +13,7 @@ import msgspec
 from scheduler.concurrency.suspension import checkpoint
 from scheduler.volcano.model.resource import Resource
 from scheduler.volcano.model.result import Hold, SessionResult
+from scheduler.volcano.model.roster import Roster
 from scheduler.volcano.model.task import TaskStatus
 from scheduler.volcano.session.order import Order
 from scheduler.volcano.session.tiers import PluginCallError, Tiers, call
@@ -23,6 +24,7 @@ if TYPE_CHECKING:
 
     from scheduler.config.volcano.types import VolcanoConf
     from scheduler.cycle.group.transaction import Transaction, Workspace
+    from scheduler.volcano.blocked import Blocked, Demand
     from scheduler.volcano.model.job import Job
     from scheduler.volcano.model.queue import QueueInfo
     from scheduler.volcano.model.result import Placement
@@ -58,7 +60,10 @@ class JobNotes(msgspec.Struct):
 
 
 class Session:
-    """Jobs, queues, nodes and open plugins. `restore` undoes its changes to the tasks."""
+    """Jobs, queues, nodes and open plugins. `restore` undoes its changes to the tasks.
+
+    `blocked` has the blocked jobs whose turns may be skipped.
+    """
 
     def __init__(
         self,
@@ -73,9 +78,11 @@ class Session:
         random: Random,
         now: float,
         keep_scores: bool,
+        blocked: Mapping[str, Blocked] | None = None,
     ) -> None:
         self.conf, self.workspace, self.state, self.nodes = conf, workspace, workspace.state, nodes
-        self.jobs, self.queues, self.tasks = jobs, queues, tasks
+        self.jobs, self.queues, self.tasks = Roster.of(jobs), queues, tasks
+        self.blocked = blocked or {}
         self.random, self.now, self.keep_scores = random, now, keep_scores
         self.total = nodes.total()
         every = slice(0, nodes.table.size)
@@ -124,6 +131,10 @@ class Session:
         """Undo all moves of a task."""
         self.jobs[task.job].move(task, *self._original.pop(task))
 
+    def moved_jobs(self) -> set[str]:
+        """Return the keys of the jobs that have a move in effect."""
+        return {task.job for task in self._original}
+
     def restore(self) -> None:
         """Undo every move, and break the reference cycles through the plugins."""
         for task in list(self._original):
@@ -132,7 +143,22 @@ class Session:
 
     def waiting_jobs(self) -> list[Job]:
         """Return the enqueued, valid jobs that have pending tasks."""
-        return [job for job in self.jobs.values() if job.with_status(TaskStatus.PENDING) and self.is_active(job)]
+        waits = self.by_demand(lambda job: bool(job.with_status(TaskStatus.PENDING)) and self.is_active(job))
+        return list(filter(waits, self.jobs.unplaced().values()))
+
+    def by_demand(self, question: Callable[[Job], bool]) -> Callable[[Job], bool]:
+        """Return `question`, changed so that blocked jobs with the same demand get the answer of the first."""
+        answers: dict[Demand, bool] = {}
+
+        def ask(job: Job) -> bool:
+            blocked = self.blocked.get(job.key)
+            if blocked is None or not blocked.is_untouched():
+                return question(job)
+            if blocked.demand not in answers:
+                answers[blocked.demand] = question(job)
+            return answers[blocked.demand]
+
+        return ask
 
     def is_active(self, job: Job) -> bool:
         """Return whether a job is enqueued and valid."""
@@ -144,6 +170,11 @@ class Session:
     def pending_tasks(self, job: Job) -> list[Task]:
         """Return a job's pending tasks without scheduling gates, in order."""
         return self.order.tasks(task for task in job.with_status(TaskStatus.PENDING) if not task.gated)
+
+    def is_eligible(self, job: Job) -> bool:
+        """Return whether the caller lets the session work on the job now."""
+        checkpoint()
+        return self._eligible(job)
 
     def take_turn(self, job: Job) -> bool:
         """Return whether an action may work on the job now."""

@@ -8,9 +8,10 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from scheduler.api import volcano as api
 from scheduler.api.kinds import manifest_of
-from scheduler.client.workqueue import WorkQueue
 from scheduler.volcano.kinds import POD_GROUPS
+from scheduler.volcano.model.result import JobResult, SessionResult, changed_keys
 from scheduler.volcano.model.task import TaskStatus
+from scheduler.volcano.status.lanes import Lanes
 from scheduler.volcano.status.patching import changed_fields, patch_status, timestamp
 
 if TYPE_CHECKING:
@@ -18,7 +19,7 @@ if TYPE_CHECKING:
     from scheduler.api.resources import CustomObject
     from scheduler.client.objectwriter import Manifest
     from scheduler.framework.handle import Handle
-    from scheduler.volcano.model.result import JobResult, SessionResult
+    from scheduler.volcano.model.result import SkippedJob
     from scheduler.volcano.status.events import Events
 
 _GANG_WAITS: Final = "tasks in gang unschedulable"
@@ -60,18 +61,26 @@ class GroupStatuses:
     def __init__(self, handle: Handle, events: Events) -> None:
         self._handle = handle
         self._events = events
-        self._work = WorkQueue(handle.spawn)
+        self._work = Lanes(handle.spawn)
         self._reported: dict[str, _Reported] = {}
-        self._recorded: dict[str, list[_Event]] = {}
+        self._recorded: dict[str, tuple[str, list[_Event]]] = {}
+        """By job, the UID of its group and its current events."""
+        self._last: dict[str, JobResult | SkippedJob] = {}
+        self._plugin_events: dict[str, list[_Event]] = {}
+        self._version = 0
 
     def publish(self, result: SessionResult) -> None:
         """Queue the status patches and record the new events."""
-        for key in self._reported.keys() - result.jobs.keys():
-            del self._reported[key]
-            self._work.discard(_work_key(key))
-        for job in result.jobs.values():
-            self._update(job, result.uid)
-        self._record_events(result)
+        store, before = self._handle.state.objects, self._last
+        names = store.changes(POD_GROUPS.key, self._version)
+        self._last, self._version = {**result.jobs, **result.skipped}, store.version(POD_GROUPS.key)
+        changed = changed_keys(before, self._last)
+        for key in dict.fromkeys([*changed, *(result.jobs if names is None else map("/".join, names))]):
+            if key in result.jobs:
+                self._update(result.jobs[key], result.uid)
+            elif self._reported.pop(key, None):
+                self._work.discard(_work_key(key))
+        self._record_events(result, changed)
 
     def _update(self, job: JobResult, session: str) -> None:
         stored, last = self._stored(job.group.metadata), self._reported.get(job.key)
@@ -85,7 +94,8 @@ class GroupStatuses:
             return  # written, or still being written
         if (last and last.status != status) or status.changes(session, manifest_of(stored).get("status") or {}):
             urgent = last is None or last.status.phase != status.phase  # controllers wait for phases
-            self._work.put(_work_key(job.key), partial(self._write, stored, status, session), urgent=urgent)
+            write = partial(self._write, stored, status, session)
+            self._work.put(stored.metadata.namespace, _work_key(job.key), write, urgent=urgent)
 
     async def _write(self, stored: CustomObject, status: _Status, session: str) -> None:
         latest, changes = manifest_of(self._stored(stored.metadata) or stored), partial(status.changes, session)
@@ -95,28 +105,43 @@ class GroupStatuses:
         stored = self._handle.state.objects.get(POD_GROUPS.key, meta.namespace, meta.name)
         return stored if stored is not None and stored.metadata.uid == meta.uid else None
 
-    def _record_events(self, result: SessionResult) -> None:
+    def _record_events(self, result: SessionResult, changed: list[str]) -> None:
         extra: dict[str, list[_Event]] = defaultdict(list)
         for event in result.events:
             extra[event.job].append((event.type, event.reason, event.message))
-        current = [(job.group, [*extra.get(key, ()), *_events_of(job)]) for key, job in result.jobs.items()]
-        current += [(job.group, [("Warning", job.reason, job.message)]) for job in result.skipped.values() if job.group]
-        for group, events in current:
-            for item in events:
-                if item in self._recorded.get(group.metadata.uid, ()):
-                    continue
-                if _GANG_WAITS in item[2]:  # usually true only while its pods are being created
-                    record = partial(self._record_if_current, group, item)
-                    self._work.put(f"record an event for {group.metadata.uid}", record, urgent=False)
-                else:
-                    self._record(group, item)
-        self._recorded = {group.metadata.uid: events for group, events in current if events}
+        before, self._plugin_events = self._plugin_events, extra
+        if extra != before:
+            changed = changed + [key for key in {*extra, *before} if extra.get(key) != before.get(key)]
+        for key in dict.fromkeys(changed):
+            job = self._last.get(key)
+            if job is None or job.group is None:
+                self._recorded.pop(key, None)
+            elif isinstance(job, JobResult):
+                self._record_new(key, job.group, [*extra.get(key, ()), *_events_of(job)])
+            else:
+                self._record_new(key, job.group, [("Warning", job.reason, job.message)])
         for eviction in result.evictions.values():
             if eviction.job in result.jobs:
                 self._record(result.jobs[eviction.job].group, ("Normal", "Evict", eviction.reason))
 
-    async def _record_if_current(self, group: api.PodGroup, event: _Event) -> None:
-        if event in self._recorded.get(group.metadata.uid, ()):
+    def _record_new(self, key: str, group: api.PodGroup, events: list[_Event]) -> None:
+        meta = group.metadata
+        for item in events:
+            if self._is_current(key, group, item):
+                continue
+            if _GANG_WAITS in item[2]:  # usually true only while its pods are being created
+                record = partial(self._record_if_current, key, group, item)
+                self._work.put(meta.namespace, f"record an event for {meta.uid}", record, urgent=False)
+            else:
+                self._record(group, item)
+        self._recorded[key] = meta.uid, events
+
+    def _is_current(self, key: str, group: api.PodGroup, event: _Event) -> bool:
+        uid, events = self._recorded.get(key, ("", []))
+        return uid == group.metadata.uid and event in events
+
+    async def _record_if_current(self, key: str, group: api.PodGroup, event: _Event) -> None:
+        if self._is_current(key, group, event):
             self._record(group, event)
 
     def _record(self, group: api.PodGroup, event: _Event) -> None:

@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from scheduler.api.objects import PodCondition
 from scheduler.api.volcano import UNSCHEDULABLE
-from scheduler.client.workqueue import WorkQueue
+from scheduler.volcano.model.result import JobResult, changed_keys
+from scheduler.volcano.status.lanes import Lanes
 from scheduler.volcano.status.patching import timestamp
 
 if TYPE_CHECKING:
@@ -16,7 +17,7 @@ if TYPE_CHECKING:
 
     from scheduler.cache.pods import PodInfo
     from scheduler.framework.handle import Handle
-    from scheduler.volcano.model.result import SessionResult
+    from scheduler.volcano.model.result import SessionResult, SkippedJob
     from scheduler.volcano.status.events import Events
 
 RESEND_AFTER: Final = 30.0
@@ -34,29 +35,37 @@ class _Status(NamedTuple):
         return same and self.nominated_node in ("", pod.nominated_node_name)
 
 
+class _Patch(NamedTuple):
+    status: _Status
+    queued_at: float
+
+
 class PodStatuses:
     """Patches the pods whose reason for waiting changed. The writer never applies such a patch to a bound pod."""
 
     def __init__(self, handle: Handle, events: Events) -> None:
         self._writer = handle.evictor
         self._events = events
-        self._work = WorkQueue(handle.spawn)
-        self._unseen: dict[str, tuple[_Status, float]] = {}
-        """By UID, the patches that the watch has not shown yet, and when they were queued."""
+        self._work = Lanes(handle.spawn)
+        self._last: dict[str, JobResult | SkippedJob] = {}
+        self._unseen: dict[str, dict[str, _Patch]] = {}
+        """By job and UID, the patches that the watch has not shown yet."""
 
     def publish(self, result: SessionResult) -> None:
         """Queue the patches, and drop those of pods that no longer wait."""
-        before, self._unseen, now = self._unseen, {}, time.monotonic()
-        for pod, status in _waiting(result):
-            last, since = before.pop(pod.uid, (None, 0.0))
-            if pod.gates or (last in (None, status) and status.is_on(pod)):
-                continue
-            if last != status or now - since >= RESEND_AFTER:
-                since = now
-                self._work.put(
-                    _work_key(pod.uid), partial(self._write, pod, status), urgent=bool(status.nominated_node)
-                )
-            self._unseen[pod.uid] = status, since
+        now, previous, self._last = time.monotonic(), self._last, {**result.jobs, **result.skipped}
+        lost = [key for key, one in self._unseen.items() for old in one.values() if now - old.queued_at >= RESEND_AFTER]
+        keys = dict.fromkeys([*changed_keys(previous, self._last), *lost])
+        before = {uid: patch for key in keys for uid, patch in self._unseen.pop(key, {}).items()}
+        for key in keys:
+            for pod, status in _waiting(self._last.get(key)):
+                patch = before.pop(pod.uid, None)
+                if pod.gates or ((patch is None or patch.status == status) and status.is_on(pod)):
+                    continue
+                if patch is None or patch.status != status or now - patch.queued_at >= RESEND_AFTER:
+                    patch, write = _Patch(status, now), partial(self._write, pod, status)
+                    self._work.put(pod.namespace, _work_key(pod.uid), write, urgent=bool(status.nominated_node))
+                self._unseen.setdefault(key, {})[pod.uid] = patch
         for uid in before:
             self._work.discard(_work_key(uid))
 
@@ -82,11 +91,11 @@ def _work_key(uid: str) -> str:
     return f"write the status of pod {uid}"
 
 
-def _waiting(result: SessionResult) -> Iterator[tuple[PodInfo, _Status]]:
-    for job in result.jobs.values():
+def _waiting(job: JobResult | SkippedJob | None) -> Iterator[tuple[PodInfo, _Status]]:
+    if isinstance(job, JobResult):
         for task in job.waiting:
             if task.nominated_node or not job.deferred:
                 yield task.pod, _Status(task.reason, task.message or job.fit_error, task.nominated_node)
-    for skipped in result.skipped.values():
-        for pod in skipped.pods:
-            yield pod, _Status(UNSCHEDULABLE, skipped.message, "")
+    elif job is not None:
+        for pod in job.pods:
+            yield pod, _Status(UNSCHEDULABLE, job.message, "")
