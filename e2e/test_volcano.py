@@ -4,7 +4,7 @@ import itertools
 
 import pytest
 
-from e2e.berth import configuration, overcommitted, pod
+from e2e.berth import Berth, configuration, events, overcommitted, pod
 from e2e.chart import CHART
 from e2e.controlplane import ControlPlane, HollowKubelet
 from e2e.volcano import CRDS, DEFAULT_CONF, QUEUES, Workloads, eventually, install_crds, start, write_conf
@@ -152,6 +152,48 @@ class TestOneProcess:
         work.wait_for_phase("urgent", "Running", running=2)
         work.wait_for_event("low", "Evict: preempt")
         assert work.bound("low") == 2
+
+
+def test_a_fault_in_the_hierarchy_holds_only_its_own_groups(volcano_cluster, work):
+    conf = write_conf(volcano_cluster, DEFAULT_CONF.replace("proportion", "capacity\n        enableHierarchy: true"))
+    with Berth(volcano_cluster, f"--volcano-conf={conf}", name="tree") as berth:
+        create(volcano_cluster, API_VERSION, "Queue", "loop", spec={"parent": "loop"})
+        work.gang("top", 1, queue="root")
+        work.gang("looped", 1, queue="loop")
+        work.wait_for_condition(f"{work.groups}/top", "is not a leaf")
+        work.wait_for_condition(f"{work.pods}/looped-0", "form a cycle")
+        eventually("the queue's event", lambda: "form a cycle" in str(events(volcano_cluster, "default", "loop")))
+        work.gang("good", 2)
+        work.wait_for_phase("good", "Running")
+        assert work.bound("") == 2
+        work.api.delete(f"{QUEUES}/loop")
+        assert_clean_exit(berth)
+
+
+def test_a_restart_during_a_preemption_evicts_no_more_pods(volcano_cluster, work):
+    flag = f"--volcano-conf={write_conf(volcano_cluster, DEFAULT_CONF.replace('backfill', 'preempt'))}"
+
+    def victims():
+        return [one["metadata"]["name"] for one in work.api.list(work.pods) if "deletionTimestamp" in one["metadata"]]
+
+    def set_finalizers(*finalizers):
+        for number in range(4):
+            work.api.patch(f"{work.pods}/low-{number}", {"metadata": {"finalizers": finalizers}}, kind="merge")
+
+    with Berth(volcano_cluster, flag, name="before"):
+        work.gang("low", 4)
+        work.wait_for_phase("low", "Running", running=4)
+        set_finalizers("example.com/slow")
+        work.gang("urgent", 2, priorityClassName="high")
+        eventually("two pods are evicted", lambda: len(victims()) == 2)
+        eventually("the gang is nominated", lambda: str(work.api.list(work.pods)).count("'nominatedNodeName'") == 2)
+    work.members("low", 2, first=4)
+    with Berth(volcano_cluster, flag, name="after") as berth:
+        work.wait_for_condition(f"{work.pods}/low-4", "PodScheduled")
+        set_finalizers()
+        work.wait_for_phase("urgent", "Running", running=2)
+        assert (work.bound("low-4"), work.bound("low-5"), work.bound("low")) == (0, 0, 2)
+        assert_clean_exit(berth)
 
 
 def test_crds_installed_after_the_start(volcano_cluster, work):
