@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from e2e.perf import sessions
 from e2e.perf.gangs import main, parse_size
 
 if TYPE_CHECKING:
@@ -26,3 +27,8 @@ def test_both_sides_bind_every_pod(tmp_path: Path) -> None:
     assert main(["--size=5:20:10", "--rounds=1", "--waiting=0", "--settle=0s", f"--json={file}"]) == 0
     (pair,) = json.loads(file.read_text())["bursts"]
     assert [(run["workload"], run["bound"]) for run in pair["A"] + pair["B"]] == [("basic", 20), ("gang", 20)]
+
+
+def test_the_session_benchmark_binds_its_gang(capsys: pytest.CaptureFixture[str]) -> None:
+    assert sessions.main(["--scenario=partial", "--groups=60", "--nodes=3", "--rounds=1"]) == 0
+    assert "| partial: " in capsys.readouterr().out

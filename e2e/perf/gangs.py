@@ -1,7 +1,8 @@
-"""Measures Volcano gangs against plain pods, and the CPU use while groups wait.
+"""Measures Volcano gangs against plain pods, the CPU use while groups wait, and a gang's wait beside many groups.
 
     python -m e2e.perf.gangs
     python -m e2e.perf.gangs --size 50:100:10 --rounds 1 --waiting 20 --seconds 2
+    python -m e2e.perf.gangs --rounds 0 --waiting 0 --beside running --beside oversized
 
 Runs alternate between plain pods, with Volcano disabled, and gangs under the chart's default conf. Each has a fresh
 API server, and `bench run` checks its placements. The exit code is 1 if a run is incomplete or a placement is wrong.
@@ -12,6 +13,7 @@ from __future__ import annotations
 import argparse
 import json
 import shlex
+import statistics
 import subprocess
 import sys
 import tempfile
@@ -21,10 +23,11 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from prometheus_client import ProcessCollector
 
-from e2e import berth, tools
+from e2e import berth, tools, volcano
 from e2e.chart import CHART, ROOT
-from e2e.controlplane import ControlPlane
+from e2e.controlplane import ControlPlane, wait_until
 from e2e.controlplane.process import ProcessError
+from e2e.perf import sessions
 from e2e.perf.bench import BERTH, CONFIGURATIONS, table
 
 if TYPE_CHECKING:
@@ -91,6 +94,30 @@ def measure_idle(nodes: int, groups: int, seconds: float, flags: Sequence[str]) 
             return {"empty": empty, "waiting": _resting_cores(scheduler.pid, seconds)}
 
 
+def measure_waits(scenario: str, nodes: int, groups: int, gangs: int) -> list[float]:
+    """Return the seconds from creation to the last bind for gangs that arrive one by one beside a scenario's groups."""
+    with ControlPlane() as cluster:
+        volcano.install_crds(cluster, CRDS)
+        cluster.add_nodes(nodes, cpu=str(sessions.NODE_CPUS))
+        other, _ = map(cluster.create_namespace, ("other", "crowd"))
+        cluster.api.create(sessions.queue("small", capability={"cpu": "1"}))
+        cluster.api.create_all(item for i in range(groups) for item in sessions.crowd_gang(scenario, i, nodes))
+        conf = volcano.write_conf(cluster, sessions.conf_for(scenario))
+        flags = [f"--volcano-conf={conf}", "-v=0", "--self-check=false"]
+
+        def wait_of(name: str) -> float:
+            cluster.api.create_all(sessions.gang(name, other, "1"))
+            start = time.monotonic()
+            wait_until(f"{name} is bound", lambda: all(berth.placements(cluster, other).values()), 600, interval=0.05)
+            seconds = time.monotonic() - start
+            time.sleep(0.7)
+            return seconds
+
+        with berth.Berth(cluster, *flags, kubeconfig=cluster.kubeconfig()):
+            wait_of("first")  # It waits for the first search of every group.
+            return [wait_of(f"gang-{number}") for number in range(gangs)]
+
+
 def _oversized_gang(name: str, namespace: str) -> list[dict[str, Any]]:
     pods = [berth.pod(f"{name}-{i}", namespace, scheduler="volcano", cpu="5") for i in range(2)]
     for pod in pods:
@@ -133,6 +160,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--rounds", type=int, default=3, help="runs of each side; 0 for none (default %(default)s)")
     parser.add_argument("--waiting", type=int, default=1000, help="idle groups; 0 for none (default %(default)s)")
     parser.add_argument("--seconds", type=float, default=30, help="length of an idle sample (default %(default)s)")
+    parser.add_argument("--beside", choices=sessions.SCENARIOS, action="append", help="time gangs beside such groups")
+    parser.add_argument("--crowd", type=int, default=5000, help="groups for --beside (default %(default)s)")
     parser.add_argument("--operator", choices=("true", "false"), default="true", help="Berth's --volcano-operator")
     parser.add_argument("--json", type=Path, metavar="FILE", help="also write the results here")
     options, bench_flags = parser.parse_known_args(arguments)
@@ -147,6 +176,10 @@ def main(arguments: Sequence[str] | None = None) -> int:
             idle = results["idle"] = measure_idle(sizes[0].nodes, options.waiting, options.seconds, flags)
             print(f"idle, of one core: {idle['empty']:.1%} without pods, ", end="")
             print(f"{idle['waiting']:.1%} with {options.waiting} waiting groups")
+        for scenario in options.beside or ():
+            waits = results[f"beside {scenario}"] = measure_waits(scenario, sizes[0].nodes, options.crowd, 10)
+            print(f"beside {options.crowd} {scenario} groups, a gang waits ", end="")
+            print(f"{statistics.median(waits):.2f} s (median), at most {max(waits):.2f} s", flush=True)
     except (tools.ToolError, ProcessError, subprocess.CalledProcessError) as exc:
         print(f"{getattr(exc, 'stdout', '')}error: {exc}", file=sys.stderr)
         return 1
