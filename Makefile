@@ -81,7 +81,7 @@ test-older: $(VENV)/.dev ## the smoke suite on older API servers (KUBERNETES="1.
 smoke: $(VENV)/.run ## check the Berth that runs in the cluster of KUBECONFIG=FILE
 	@$(BIN)/python -m e2e.smoke --kubeconfig $(or $(CLUSTER),$(error name the cluster: make smoke KUBECONFIG=FILE))
 
-chaos: $(VENV)/.dev ## FAULTS=1000 random faults (SEED=1) against two replicas, with an independent checker
+chaos: $(VENV)/.dev ## FAULTS=1000 random faults (SEED=1) against two replicas beside kube-scheduler, with a checker
 	$(BIN)/python -m e2e.chaos --faults $(FAULTS) --seed $(SEED)
 
 fuzz: $(VENV)/.fuzz ## fuzz each parser and the C kernels for FUZZ_SECONDS=60 (Linux, gcc with sanitizers)

@@ -1,4 +1,4 @@
-"""A short chaos run, and the same harness with a safeguard switched off."""
+"""Short chaos runs, and the same harness with a safeguard switched off."""
 
 from __future__ import annotations
 
@@ -7,9 +7,10 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from e2e.chaos import checker
+from e2e.chaos import checker, lost_room, tenant
 from e2e.chaos.__main__ import main
-from e2e.chaos.history import Audit, Gang, Lease, Pod, Write
+from e2e.chaos.faults import KINDS
+from e2e.chaos.history import RIVAL, Audit, Gang, Lease, Pod, Write
 from e2e.chaos.runner import Plan, count_faults, run
 
 if TYPE_CHECKING:
@@ -21,6 +22,8 @@ pytestmark = [
     # asyncio can leak the proxy's sockets when a port closes during a handshake. Berth runs in other processes.
     pytest.mark.filterwarnings("ignore:unclosed:ResourceWarning"),
 ]
+NEIGHBORS = (*lost_room.FAULTS, *tenant.FAULTS)
+"""These faults are slow, so they share a run of their own."""
 
 
 @pytest.fixture
@@ -31,7 +34,7 @@ def chaos_programs():
 
 
 def test_random_faults_cause_no_violation(tmp_path: Path):
-    history = run(Plan(faults=30, seed=1), tmp_path)
+    history = run(Plan(faults=30, seed=1, kinds=tuple(kind for kind in KINDS if kind not in NEIGHBORS)), tmp_path)
     assert checker.check(history) == [], f"logs and history: {tmp_path}"
     assert count_faults(history).total() >= 30
     assert len({record.holder for record in history if isinstance(record, Lease) and record.holder}) > 1
@@ -41,6 +44,19 @@ def test_random_faults_cause_no_violation(tmp_path: Path):
     assert queues == {"train", "batch", "in-tree", "coscheduling"}
     assert any(isinstance(record, Pod) and record.driver and record.node for record in history)
     assert [record for record in history if isinstance(record, Audit)][-1].gauges["pending"] == 0
+
+
+def test_lost_room_and_a_misbehaving_tenant_cause_no_violation(tmp_path: Path):
+    history = run(Plan(faults=len(NEIGHBORS), seed=1, kinds=NEIGHBORS), tmp_path)
+    assert checker.check(history) == [], f"logs and history: {tmp_path}"
+    assert any(isinstance(record, Audit) and set(record.misbehavior) == set(tenant.FAULTS) for record in history)
+    shared = {record.node for record in history if isinstance(record, Pod) and record.node and not record.role}
+    assert any(isinstance(record, Pod) and record.role == RIVAL and record.node in shared for record in history)
+
+
+def test_the_run_fails_without_the_last_check_before_a_bind(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
+    assert main(["--no-bind-check", "--faults=12", f"--output={tmp_path}", "--kinds", *lost_room.FAULTS]) == 1
+    assert f"{checker.ROOM_GONE}: berth-" in capsys.readouterr().out
 
 
 def test_the_run_fails_with_the_fence_switched_off(tmp_path: Path, capsys: pytest.CaptureFixture[str]):

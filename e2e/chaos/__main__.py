@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 from e2e import tools
 from e2e.chaos import checker
 from e2e.chaos.faults import KINDS
-from e2e.chaos.history import Audit, Gang, Lease, Pod, Write
+from e2e.chaos.history import RIVAL, Audit, Gang, Lease, Pod, Write
 from e2e.chaos.runner import Plan, count_faults, run
 
 if TYPE_CHECKING:
@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     from e2e.chaos.history import History
 
 _EXAMPLES = 5
+_SAFEGUARDS = ("fence", "holds", "groups", "bind_check")
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -34,6 +35,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--no-fence", action="store_true", help="negative control: a deposed leader keeps writing")
     parser.add_argument("--no-holds", action="store_true", help="negative control: devices in flight count as free")
     parser.add_argument("--no-groups", action="store_true", help="negative control: members do not name their group")
+    parser.add_argument("--no-bind-check", action="store_true", help="negative control: no last check before a bind")
     parser.add_argument("--recovery", type=float, default=120.0, help="seconds to pass an audit (default %(default)s)")
     parser.add_argument("--output", type=Path, default=Path("build/chaos"), help="for logs (default %(default)s)")
     options = parser.parse_args(arguments)
@@ -42,7 +44,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     options.output.mkdir(parents=True, exist_ok=True)
     directory = Path(tempfile.mkdtemp(prefix=f"seed-{options.seed}-", dir=options.output)).resolve()
     print(f"logs and history: {directory}", flush=True)
-    sabotage = tuple(name for name in ("fence", "holds", "groups") if getattr(options, f"no_{name}"))
+    sabotage = tuple(name.replace("_", "-") for name in _SAFEGUARDS if getattr(options, f"no_{name}"))
     plan = Plan(
         faults=options.faults,
         seed=options.seed,
@@ -64,9 +66,12 @@ def main(arguments: Sequence[str] | None = None) -> int:
 def _activity(history: History) -> dict[str, int]:
     holders = (record.holder for record in history if isinstance(record, Lease) and record.holder)
     gangs = {one.gang for one in history if isinstance(one, Pod) and one.gang and one.node}
+    roles = {one.name: one.role for one in history if isinstance(one, Pod) and one.node}
     return {
         "seconds": round(history[-1].time - history[0].time),
-        "pods bound": len({record.name for record in history if isinstance(record, Pod) and record.node}),
+        "pods bound": sum(role != RIVAL for role in roles.values()),
+        "pods bound by the rival": sum(role == RIVAL for role in roles.values()),
+        "overcommits in a race": checker.count_races(history),
         "pods bound with devices": len(
             {one.name for one in history if isinstance(one, Pod) and one.driver and one.node}
         ),

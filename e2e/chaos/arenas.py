@@ -27,6 +27,7 @@ if TYPE_CHECKING:
 
 IN_TREE, COSCHEDULING = "in-tree", "coscheduling"
 API_VERSIONS = {IN_TREE: "scheduling.k8s.io/v1beta1", COSCHEDULING: "scheduling.x-k8s.io/v1alpha1"}
+GROUP_LABEL = "scheduling.x-k8s.io/pod-group"
 _NODES, _NODE_CPU, _MEMBERS, _GANGS = 3, 2, 4, 3
 _PERMIT_TIMEOUT = 10
 _TICK = 0.25
@@ -100,5 +101,5 @@ class Arena:
         if self._grouped and self._kind == IN_TREE:
             pod["spec"]["schedulingGroup"] = {"podGroupName": gang}
         elif self._grouped:
-            pod["metadata"]["labels"]["scheduling.x-k8s.io/pod-group"] = gang
+            pod["metadata"]["labels"][GROUP_LABEL] = gang
         return pod

@@ -3,20 +3,21 @@
 from __future__ import annotations
 
 import signal
-from collections import Counter, defaultdict
+from collections import defaultdict
 from typing import TYPE_CHECKING, NamedTuple
 
 from e2e.chaos.device_checker import DOUBLE_ALLOCATION, MISSING_DEVICE, DeviceReplay
-from e2e.chaos.history import Audit, Exit, Gang, Lease, Node, Pod, Queue, Unhandled, Write
+from e2e.chaos.history import Audit, Exit, Gang, Lease, Pod, Queue, Unhandled, Write
+from e2e.chaos.room_checker import OVERCOMMIT, ROOM_GONE, RoomReplay
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from e2e.chaos.history import History, Record
 
-OVERCOMMIT = "overcommit"
 DEPOSED_WRITE = "write after deposition"
 LOST_POD = "lost pod"
+STALLED = "stalled by a tenant"
 LEAKED_ASSUMPTION = "leaked assumption"
 STALE_CACHE = "stale cache"
 STALE_CONDITION = "stale condition"
@@ -28,8 +29,10 @@ BLOCKED_GANGS = "gangs block each other"
 OVER_CAPABILITY = "queue above capability"
 CHECKS = (
     OVERCOMMIT,
+    ROOM_GONE,
     DEPOSED_WRITE,
     LOST_POD,
+    STALLED,
     LEAKED_ASSUMPTION,
     STALE_CACHE,
     STALE_CONDITION,
@@ -54,30 +57,38 @@ class Violation(NamedTuple):
 
 def check(history: History) -> list[Violation]:
     """Return all violations in the history, oldest first."""
-    devices = DeviceReplay()
-    replays = (devices, _Replay(devices), _GangReplay())
-    return [
-        Violation(record.time, *found) for record in history for replay in replays for found in replay.apply(record)
-    ]
+    devices, room = DeviceReplay(), RoomReplay()
+    replays = (devices, room, _Replay(devices, room), _GangReplay())
+    return [_violation(record, *found) for record in history for replay in replays for found in replay.apply(record)]
+
+
+def count_races(history: History) -> int:
+    """Count the overcommits that came from a race with the rival, and are no violation."""
+    room = RoomReplay()
+    for record in history:
+        list(room.apply(record))
+    return room.races
+
+
+def _violation(record: Record, name: str, detail: str) -> Violation:
+    if name == LOST_POD and isinstance(record, Audit) and record.misbehavior:
+        return Violation(record.time, STALLED, f"{detail}, during {', '.join(record.misbehavior)}")
+    return Violation(record.time, name, detail)
 
 
 class _Replay:
     """The cluster at one point of a history. Methods yield (check, detail) for each violation."""
 
-    def __init__(self, devices: DeviceReplay) -> None:
+    def __init__(self, devices: DeviceReplay, room: RoomReplay) -> None:
         self._devices = devices
-        self._nodes: dict[str, Node] = {}  # Includes deleted nodes, which a late bind can still name.
-        self._pods: dict[str, Pod] = {}
-        self._used: defaultdict[str, Counter[str]] = defaultdict(Counter)
+        self._room = room
         self._lease = Lease(0.0, 0, "")
         self._leaders: set[str] = set()
 
     def apply(self, record: Record) -> Iterator[tuple[str, str]]:
         match record:
-            case Node():
-                self._nodes[record.name] = record
-            case Pod():
-                yield from self._pod(record)
+            case Pod(unschedulable=True, deleted=False) if record.node:
+                yield STALE_CONDITION, f"{record.name} is bound and has PodScheduled=False"
             case Lease():
                 self._leaders.add(record.holder)
                 self._lease = max(self._lease, record, key=lambda lease: lease.revision)
@@ -92,37 +103,20 @@ class _Replay:
             case Unhandled():
                 yield CRASH, f"{record.process} logged: {record.line}"
 
-    def _pod(self, pod: Pod) -> Iterator[tuple[str, str]]:
-        old = self._pods.pop(pod.name, None)
-        if old and old.node:
-            self._used[old.node].subtract(old.requests)
-        if pod.deleted:
-            return
-        self._pods[pod.name] = pod
-        if not pod.node:
-            return
-        node = self._nodes[pod.node]
-        if not (old and old.node) and not self._fits(pod, node):
-            used = dict(self._used[node.name])
-            yield OVERCOMMIT, f"{pod.name} {pod.requests} was bound to {node.name}, using {used} of {node.capacity}"
-        self._used[node.name].update(pod.requests)
-        if pod.unschedulable:
-            yield STALE_CONDITION, f"{pod.name} is bound and has PodScheduled=False"
-
-    def _fits(self, pod: Pod, node: Node) -> bool:
-        used = self._used[node.name]
-        return all(used[name] + amount <= node.capacity.get(name, 0) for name, amount in pod.requests.items())
-
     def _audit(self, audit: Audit) -> Iterator[tuple[str, str]]:
-        nodes = [node for node in self._nodes.values() if not node.deleted]
-        pending = [pod for pod in self._pods.values() if not pod.node and not pod.gang]
+        room = self._room
+        nodes = [node for node in room.nodes.values() if not node.deleted]
+        usable = [node for node in nodes if not node.closed and not node.reserved]
+        pending = [pod for pod in room.pods.values() if not pod.node and not pod.gang and not pod.role]
         for pod in filter(self._devices.can_serve, pending):
-            if fitting := [node.name for node in nodes if not node.cordoned and self._fits(pod, node)]:
+            if fitting := [node.name for node in usable if room.fits(pod, node)]:
                 yield LOST_POD, f"{pod.name} is pending although it fits on {fitting[0]}"
+        if audit.misbehavior:  # The tenant's pods move between the queue and the cache.
+            return
         for name, gauge, expected in (
             (LOST_POD if audit.gauges["pending"] < len(pending) else STALE_CACHE, "pending", len(pending)),
             (LEAKED_ASSUMPTION, "assumed_pods", 0),
-            (STALE_CACHE, "pods", sum(bool(pod.node) for pod in self._pods.values())),
+            (STALE_CACHE, "pods", sum(bool(pod.node) for pod in room.pods.values())),
             (STALE_CACHE, "nodes", len(nodes)),
         ):
             if audit.gauges[gauge] != expected:
@@ -152,7 +146,7 @@ class _GangReplay:
                 self._queues[record.name] = record
             case Gang():
                 self._gangs[record.name] = record
-            case Pod(deleted=True):
+            case Pod(deleted=True) | Pod(terminating=True):  # As in Volcano, its share of the queue is free.
                 self._members.pop(record.name, None)
             case Pod() if record.gang:
                 yield from self._member(record)

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+import itertools
+import json
 from abc import ABC, abstractmethod
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
@@ -17,6 +19,7 @@ if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Iterator
 
 _GOAWAY_GRACE = 2.0
+_numbers = itertools.count(1)
 
 
 @dataclass
@@ -41,6 +44,11 @@ class Request:
         return "watch=" in self.target
 
     @property
+    def is_bind(self) -> bool:
+        """Whether the request binds a pod."""
+        return self.path.endswith("/binding")
+
+    @property
     def is_lease(self) -> bool:
         """Whether the request belongs to leader election."""
         return "/leases" in self.path
@@ -55,6 +63,12 @@ class Request:
         self.connection.send_head(self.stream, status, {**headers, "content-length": str(len(body))})
         self.connection.send_body(self.stream, body, end=True)
 
+    def reject(self, status: int) -> None:
+        """Respond with an error. A 429 asks for a retry after one second."""
+        body = {"kind": "Status", "apiVersion": "v1", "status": "Failure", "message": "injected fault", "code": status}
+        extra = {307: {"location": self.target}, 429: {"retry-after": "1"}}.get(status, {})
+        self.respond(status, json.dumps(body).encode(), {"content-type": "application/json", **extra})
+
 
 class Connection(ABC):
     """A connection from a replica. While `silent` is set it acknowledges TCP segments but sends nothing."""
@@ -63,6 +77,7 @@ class Connection(ABC):
 
     def __init__(self, process: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self.process = process
+        self.number = next(_numbers)
         self.silent = False
         self._closed = False
         self._reader = reader

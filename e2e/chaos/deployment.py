@@ -24,6 +24,7 @@ _PLUGINS = {
     "multiPoint": {"enabled": [{"name": "Coscheduling"}], "disabled": [{"name": "PrioritySort"}]},
     "preEnqueue": {"enabled": [{"name": "Raising"}]},
 }
+_PLUGIN_CONFIG = [{"name": "DynamicResources", "args": {"filterTimeout": "1s"}}]
 _RATE_LIMIT = {"qps": 60, "burst": 10}
 
 
@@ -45,7 +46,7 @@ class Deployment:
         self._arguments = chart.container(objects)["args"] + [f"--no-{safeguard}" for safeguard in sabotage]
         self._config = {**chart.configuration(objects), "extenders": [extender]}
         self._config["leaderElection"].update(_ELECTION)
-        self._config["profiles"][0]["plugins"] = _PLUGINS
+        self._config["profiles"][0] |= {"plugins": _PLUGINS, "pluginConfig": _PLUGIN_CONFIG}
         package = self.directory / "chaos-0.dist-info"
         package.mkdir()
         (package / "METADATA").write_text("Name: chaos\nVersion: 0\n")

@@ -1,16 +1,18 @@
-"""The faults. Each one injects itself, undoes itself and returns whether it took effect."""
+"""The faults. Each one injects itself, undoes itself and returns whether it took effect.
+
+Only the tenant's faults last until the next audit.
+"""
 
 from __future__ import annotations
 
 import asyncio
 import json
 import signal
-from contextlib import contextmanager
 from functools import partial
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from e2e import devices
-from e2e.chaos import extender
+from e2e.chaos import extender, lost_room, tenant
 from e2e.chaos.arenas import API_VERSIONS
 from e2e.chaos.connections import Http2
 from e2e.chaos.deployment import LEASE_DURATION, RENEW_DEADLINE
@@ -18,11 +20,11 @@ from e2e.chaos.history import Write
 from e2e.chaos.proxy import Rule
 from e2e.chaos.replicas import TERMINATION_GRACE
 from e2e.chaos.store import EXTREME
-from e2e.chaos.tasks import eventually
+from e2e.chaos.tasks import eventually, installed
 from e2e.chaos.workload import NODES, PODS
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Iterator
+    from collections.abc import Awaitable, Callable
     from random import Random
 
     from e2e.chaos.connections import Request
@@ -30,8 +32,6 @@ if TYPE_CHECKING:
     from e2e.chaos.world import World
 
     Action = Callable[[World, Random, Request], Awaitable[None]]
-
-T = TypeVar("T")
 
 _PATIENCE = 6.0
 """Seconds that a fault waits for a request or event to act on."""
@@ -53,22 +53,11 @@ _EXTREME_REQUESTS = (
 _MANY_RESOURCES = ([{f"example.com/r{number}": "1" for number in range(5000)}],)
 
 
-@contextmanager
-def _installed(items: list[T], item: T) -> Iterator[T]:
-    items.append(item)
-    try:
-        yield item
-    finally:
-        items.remove(item)
-
-
 # What the proxy can do with a request
 
 
 async def _reject(status: int, world: World, rng: Random, request: Request) -> None:
-    body = {"kind": "Status", "apiVersion": "v1", "status": "Failure", "message": "injected fault", "code": status}
-    extra = {307: {"location": request.target}, 429: {"retry-after": "1"}}.get(status, {})
-    request.respond(status, json.dumps(body).encode(), {"content-type": "application/json", **extra})
+    request.reject(status)
 
 
 async def _hang(world: World, rng: Random, request: Request) -> None:
@@ -106,7 +95,7 @@ async def _go_away(world: World, rng: Random, request: Request) -> None:
 
 
 def _is_bind(request: Request) -> bool:
-    return request.path.endswith("/binding")
+    return request.is_bind
 
 
 def _is_status_patch(request: Request) -> bool:
@@ -141,7 +130,7 @@ async def _intercept(matches: Callable[[Request], bool], action: Action, most: i
     """Apply an action to the next matching requests, up to `most` of them."""
     count = rng.randint(1, most)
     rule = Rule(lambda request: rule.hits < count and matches(request), partial(action, world, rng))
-    with _installed(world.proxy.rules, rule):
+    with installed(world.proxy.rules, rule):
         await eventually(lambda: rule.hits == count, _PATIENCE)
     return rule.hits > 0
 
@@ -198,7 +187,7 @@ async def _lose_event(world: World, rng: Random) -> bool:
         lost = True
         return False
 
-    with _installed(world.proxy.event_filters, keep):
+    with installed(world.proxy.event_filters, keep):
         return await eventually(lambda: lost, _PATIENCE)
 
 
@@ -214,7 +203,7 @@ async def _reaches_replica(world: World, change: Awaitable[None], *markers: str)
         seen = seen or all(f'"{marker}"'.encode() in line for marker in markers)
         return True
 
-    with _installed(world.proxy.event_filters, observe):
+    with installed(world.proxy.event_filters, observe):
         await change
         return await eventually(lambda: seen, _PATIENCE)
 
@@ -270,6 +259,13 @@ async def _block_log(world: World, rng: Random) -> bool:
     return any(write.process == leader.name and write.request.endswith("/binding") for write in writes)
 
 
+# The tenant
+
+
+async def _misbehave(name: str, world: World, rng: Random) -> bool:
+    return await world.tenant.misbehave(name)
+
+
 # Disruptions
 
 
@@ -290,7 +286,7 @@ async def _deny_lease(action: Action, world: World, rng: Random) -> bool:
     if (leader := world.replicas.leader) is None:
         return False
     rule = Rule(lambda one: one.is_lease and one.connection.process == leader.name, partial(action, world, rng))
-    with _installed(world.proxy.rules, rule):
+    with installed(world.proxy.rules, rule):
         await asyncio.sleep(rng.uniform(0.3, 0.7) * RENEW_DEADLINE)
         await _busy_leader(world, rng)
         return await _takeover(world, leader) and rule.hits > 0
@@ -366,6 +362,8 @@ TRANSIENTS = {
     "extender-slow": Kind(2, partial(_delay_extender, 0.2, 1.5)),
     "extender-hung": Kind(1, partial(_delay_extender, extender.TIMEOUT + 1, extender.TIMEOUT + 2)),
     "log-blocked": Kind(2, _block_log),
+    **{name: Kind(1, inject) for name, inject in lost_room.FAULTS.items()},
+    **{name: Kind(1, partial(_misbehave, name)) for name in tenant.FAULTS},
 }
 """Faults that overlap freely."""
 

@@ -9,16 +9,30 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from pathlib import Path
 
+RIVAL, TENANT, STAGED = "rival", "tenant", "staged"
+"""The roles of pods: kube-scheduler's, the misbehaving tenant's, and those that a fault makes wait."""
+
 
 @dataclass(frozen=True)
 class Node:
-    """One revision of a node in etcd. `capacity` is empty for the node that holds extreme pods."""
+    """One revision of a node in etcd. `capacity` is empty for the node that holds extreme pods.
+
+    No pod tolerates the taint of a `tainted` node, and no ordinary pod that of a `reserved` one.
+    """
 
     time: float
     name: str
     capacity: dict[str, int]
     cordoned: bool = False
     deleted: bool = False
+    tainted: bool = False
+    reserved: bool = False
+    revision: int = 0
+
+    @property
+    def closed(self) -> str:
+        """Why no pod may be bound to the node, or an empty string."""
+        return next((reason for reason in ("deleted", "cordoned", "tainted") if getattr(self, reason)), "")
 
 
 @dataclass(frozen=True)
@@ -37,6 +51,10 @@ class Pod:
     gang: str = ""
     driver: str = ""
     claim: str = ""
+    role: str = ""
+    nominated: bool = False
+    terminating: bool = False
+    revision: int = 0
 
 
 @dataclass(frozen=True)
@@ -89,6 +107,43 @@ class Write:
 
 
 @dataclass(frozen=True)
+class Bind:
+    """A bind request as it arrived at the proxy. Connections are numbered across all processes.
+
+    `horizon` is the newest revision of pods or nodes that the proxy had relayed. No replica knew of a later one.
+    """
+
+    time: float
+    process: str
+    pod: str
+    node: str
+    connection: int
+    stream: int
+    horizon: int
+
+
+@dataclass(frozen=True)
+class Read:
+    """A request to watch "pods" or "nodes" from a `version`, which is 0 for a list. See `Bind` for `horizon`."""
+
+    time: float
+    process: str
+    resource: str
+    version: int
+    horizon: int
+
+
+@dataclass(frozen=True)
+class Missed:
+    """A pod or node event that the proxy dropped from a watch that went on. See `Bind` for `horizon`."""
+
+    time: float
+    process: str
+    revision: int
+    horizon: int
+
+
+@dataclass(frozen=True)
 class Lease:
     """An accepted update of the Lease. `holder` is the process that sent it, or empty for a release."""
 
@@ -99,11 +154,15 @@ class Lease:
 
 @dataclass(frozen=True)
 class Audit:
-    """The leader's gauges after faults and churn have paused. `gauges` is empty if no leader responded."""
+    """The leader's gauges after faults and churn have paused. `gauges` is empty if no leader responded.
+
+    `misbehavior` names the tenant's faults that are still in effect.
+    """
 
     time: float
     process: str
     gauges: dict[str, int]
+    misbehavior: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -139,7 +198,9 @@ class Fault:
     start: float
 
 
-Record = Node | Pod | Claim | Pool | Queue | Gang | Write | Lease | Audit | Exit | Unhandled | Fault
+Record = (
+    Node | Pod | Claim | Pool | Queue | Gang | Write | Bind | Read | Missed | Lease | Audit | Exit | Unhandled | Fault
+)
 History = list[Record]
 
 

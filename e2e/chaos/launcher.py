@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 from scheduler.app import service
 from scheduler.app.leadership import Leadership
 from scheduler.cli.main import main
+from scheduler.cycle.bind_check import BindCheck
 from scheduler.devices import usage
 from scheduler.framework.interface import PreEnqueuePlugin
 from scheduler.plugins.dynamic_resources import holds
@@ -61,9 +62,16 @@ def _disable_holds() -> None:
     usage.HOLDS = f"not {holds.HOLDS}"
 
 
+def _disable_bind_check() -> None:
+    """Send every bind, whatever has happened to its node since the decision."""
+    BindCheck.obstacle = lambda self, attempt: ""
+
+
+_SAFEGUARDS = {"--no-fence": _disable_fence, "--no-holds": _disable_holds, "--no-bind-check": _disable_bind_check}
+
 if __name__ == "__main__":
     _shorten_watch_timers()
-    for flag, disable in {"--no-fence": _disable_fence, "--no-holds": _disable_holds}.items():
+    for flag, disable in _SAFEGUARDS.items():
         if flag in sys.argv:
             sys.argv.remove(flag)
             disable()

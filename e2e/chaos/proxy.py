@@ -1,4 +1,4 @@
-"""The proxy between the replicas and the API server: it records writes and lease updates, and applies faults.
+"""The proxy between the replicas and the API server: it records their requests, and applies faults.
 
 Each process has its own port, which identifies it. All ports share one event loop, so a write that was sent before a
 takeover began is also recorded before that takeover.
@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import re
 import ssl
 import time
 from collections import defaultdict
@@ -15,11 +16,12 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING
+from urllib.parse import parse_qs, urlsplit
 
 import aiohttp
 
 from e2e.chaos.connections import Connection, Http1, Http2, Request
-from e2e.chaos.history import Lease, Write
+from e2e.chaos.history import Bind, Lease, Missed, Read, Write
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -30,6 +32,8 @@ if TYPE_CHECKING:
 
 _REQUEST_HEADERS = ("accept", "authorization", "content-type", "user-agent")
 _RESPONSE_HEADERS = ("content-type", "retry-after")
+_ROOM = {"/api/v1/pods": "pods", "/api/v1/nodes": "nodes"}
+_VERSION = re.compile(rb'"resourceVersion":"(\d+)"')
 _SLOW_LEASE = 0.5
 """Seconds after which a response to a lease request counts as a disturbance."""
 
@@ -56,6 +60,7 @@ class Proxy:
         self.watches: list[Request] = []
         self.lease = Lease(0.0, 0, "")
         self.lease_disturbed: defaultdict[str, float] = defaultdict(float)
+        self._horizon = 0
         self._server = cluster.server
         self._session = session
         self._history = history
@@ -91,9 +96,7 @@ class Proxy:
         try:
             with suppress(OSError):
                 async for request in connection.requests():
-                    if request.is_write:
-                        line = f"{request.method} {request.path}"
-                        self._history.append(Write(time.monotonic(), connection.process, line, connection.protocol))
+                    self._record(request)
                     task = self._tasks.start(self._handle(request))
                     if request.is_watch:
                         watches.append(task)
@@ -101,6 +104,31 @@ class Proxy:
             self.connections.remove(connection)
             for task in watches:
                 task.cancel()
+
+    def _record(self, request: Request) -> None:
+        now, connection = time.monotonic(), request.connection
+        if request.is_write:
+            self._history.append(
+                Write(now, connection.process, f"{request.method} {request.path}", connection.protocol)
+            )
+        if request.is_bind:
+            binding = json.loads(request.body)
+            pod, node = binding["metadata"]["name"], binding["target"]["name"]
+            self._history.append(
+                Bind(now, connection.process, pod, node, connection.number, request.stream, self._horizon)
+            )
+        elif _feeds_cache(request):
+            query = parse_qs(urlsplit(request.target).query)
+            resumes = request.is_watch and "sendInitialEvents" not in query
+            version = int(query["resourceVersion"][0]) if resumes else 0
+            self._history.append(Read(now, connection.process, _ROOM[request.path], version, self._horizon))
+
+    def _advance_horizon(self, request: Request, data: bytes) -> int:
+        """Note and return the revision of a list or event of pods or nodes. Return 0 for anything else."""
+        found = _VERSION.search(data) if request.path in _ROOM else None
+        revision = int(found[1]) if found else 0
+        self._horizon = max(self._horizon, revision)
+        return revision
 
     async def _handle(self, request: Request) -> None:
         accepted = request.connection.accepts(request.stream)
@@ -140,6 +168,7 @@ class Proxy:
         except aiohttp.ClientError:
             request.connection.cut()
             return b""
+        self._advance_horizon(request, body)
         request.respond(response.status, body, headers)
         return body if response.ok else b""
 
@@ -147,8 +176,13 @@ class Proxy:
         self.watches.append(request)
         try:
             async for line in response.content:
-                if not request.connection.silent and all(keep(request, line) for keep in self.event_filters):
+                if request.connection.silent:
+                    continue
+                revision = self._advance_horizon(request, line)
+                if all(keep(request, line) for keep in self.event_filters):
                     request.connection.send_body(request.stream, line)
+                elif revision:
+                    self._history.append(Missed(time.monotonic(), request.connection.process, revision, self._horizon))
             request.connection.send_body(request.stream, b"", end=True)
         finally:
             self.watches.remove(request)
@@ -161,3 +195,9 @@ class Proxy:
             headers={name: request.headers[name] for name in _REQUEST_HEADERS if name in request.headers},
             ssl=self._client_tls,
         )
+
+
+def _feeds_cache(request: Request) -> bool:
+    """Return whether a request reads pods or nodes for the scheduler's cache, not for a comparison or an operator."""
+    metadata_only = "PartialObjectMetadata" in request.headers.get("accept", "")
+    return request.path in _ROOM and not metadata_only and "labelSelector=" not in request.target

@@ -8,7 +8,7 @@ import random
 import signal
 import time
 from collections import Counter
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 from e2e import devices
@@ -39,7 +39,7 @@ _IDLE_ROUNDS = 10
 class Plan:
     """What to run. `recovery` is how many seconds the leader gets to pass an audit.
 
-    `sabotage` names the safeguards to switch off for a negative control: "fence", "holds" or "groups".
+    `sabotage` names the safeguards to switch off for a negative control: "fence", "holds", "groups" or "bind-check".
     """
 
     faults: int
@@ -56,6 +56,7 @@ def run(plan: Plan, directory: Path) -> History:
         directory=directory,
         apiserver_arguments=APISERVER_ARGUMENTS,
         start_timeout=_START_TIMEOUT,
+        kube_scheduler=True,
         feature_gates={"GenericWorkload": True},
         runtime_config={arenas.API_VERSIONS[arenas.IN_TREE]: "true"},
         disable_admission=(*Options().disable_admission, "PodGroupProtection"),
@@ -119,6 +120,7 @@ class _Rounds:
         async with asyncio.TaskGroup() as background:
             background.create_task(self._world.workload.churn(stop))
             background.create_task(self._world.gangs.churn(stop))
+            background.create_task(self._world.rival.churn(stop, self._rng))
             for arena in self._world.arenas:
                 background.create_task(arena.churn(stop, self._rng))
             async with asyncio.TaskGroup() as faults:
@@ -144,6 +146,15 @@ class _Rounds:
 
 
 async def _audit(world: World, recovery: float) -> bool:
+    """Audit the placements while the tenant still misbehaves, then everything without it. Return whether all passed."""
+    if world.tenant.misbehavior:
+        if not await _poll(world, recovery):
+            return False
+        await world.tenant.stop()
+    return await _poll(world, recovery)
+
+
+async def _poll(world: World, recovery: float) -> bool:
     """Poll the leader until its audit passes or time is up. Record the last audit and return whether it passed."""
     deadline = time.monotonic() + recovery
     while True:
@@ -151,7 +162,7 @@ async def _audit(world: World, recovery: float) -> bool:
         for arena in world.arenas:
             await arena.finish_bound()
         await asyncio.sleep(1)
-        audit = await world.replicas.audit()
+        audit = replace(await world.replicas.audit(), misbehavior=tuple(world.tenant.misbehavior))
         passed = not checker.check([*world.history, audit])
         if checker.check(world.history):  # Waiting cannot undo this, and a premature audit would add false ones.
             return False

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 from e2e import devices
 from e2e.berth import milli
-from e2e.chaos.history import Claim, Node, Pod, Pool
+from e2e.chaos.history import TENANT, Claim, Node, Pod, Pool
 
 if TYPE_CHECKING:
     import aiohttp
@@ -25,9 +25,12 @@ APISERVER_ARGUMENTS = ("--storage-media-type=application/json", "--etcd-compacti
 EXTREME = "extreme"
 """The name of the node for extreme pods, and the prefix of their names. Their requests are not recorded."""
 OVERFLOW = "overflow"
-"""The node that only gangs tolerate. It is recorded as cordoned."""
+"""The node that only gangs tolerate."""
 ARENA = "arena"
-"""The prefix, label and taint of the nodes that are reserved for one kind of gang. They are recorded as cordoned."""
+"""The prefix, label and taint of the nodes that are reserved for one kind of gang."""
+MAINTENANCE = "maintenance"
+"""The taint that no pod tolerates."""
+ROLE_LABEL = "example.com/role"
 GANG_LABEL = "example.com/gang"
 GROUP_ANNOTATION = "scheduling.k8s.io/group-name"
 DRIVER_LABEL = "example.com/driver"
@@ -68,7 +71,7 @@ class Store:
             self._history.append(_claim(stored, deleted) if key.startswith(_CLAIMS) else _pool(stored["spec"]))
             return
         parse, current = (_pod, self.pods) if key.startswith(_PODS) else (_node, self.nodes)
-        record = parse(stored, deleted)
+        record = parse(stored, int(event["kv"]["mod_revision"]), deleted)
         self._history.append(record)
         if deleted:
             del current[record.name]
@@ -76,18 +79,27 @@ class Store:
             current[record.name] = record
 
 
-def _pod(stored: dict[str, Any], deleted: bool) -> Pod:
-    name, spec = stored["metadata"]["name"], stored["spec"]
-    requests = {} if name.startswith(EXTREME) else _amounts(spec["containers"][0]["resources"]["requests"])
-    conditions = {condition["type"]: condition["status"] for condition in stored["status"].get("conditions", ())}
-    unschedulable = conditions.get("PodScheduled") == "False"
-    gang = (
-        stored["metadata"]
-        .get("annotations", {})
-        .get(GROUP_ANNOTATION, stored["metadata"]["labels"].get(GANG_LABEL, ""))
+def _pod(stored: dict[str, Any], revision: int, deleted: bool) -> Pod:
+    metadata, spec, status = stored["metadata"], stored["spec"], stored["status"]
+    name, labels = metadata["name"], metadata["labels"]
+    conditions = {condition["type"]: condition["status"] for condition in status.get("conditions", ())}
+    gang = metadata.get("annotations", {}).get(GROUP_ANNOTATION, labels.get(GANG_LABEL, ""))
+    role = labels.get(ROLE_LABEL, "")
+    return Pod(
+        time.monotonic(),
+        name,
+        requests={} if name.startswith(EXTREME) else _amounts(spec["containers"][0]["resources"]["requests"]),
+        node=spec.get("nodeName", ""),
+        unschedulable=conditions.get("PodScheduled") == "False",
+        deleted=deleted,
+        gang="" if role == TENANT else gang,
+        driver=labels.get(DRIVER_LABEL, ""),
+        claim=_claim_name(spec, status),
+        role=role,
+        nominated="nominatedNodeName" in status,
+        terminating="deletionTimestamp" in metadata,
+        revision=revision,
     )
-    device = stored["metadata"]["labels"].get(DRIVER_LABEL, ""), _claim_name(spec, stored["status"])
-    return Pod(time.monotonic(), name, requests, spec.get("nodeName", ""), unschedulable, deleted, gang, *device)
 
 
 def _claim_name(spec: dict[str, Any], status: dict[str, Any]) -> str:
@@ -106,11 +118,18 @@ def _pool(spec: dict[str, Any]) -> Pool:
     return Pool(time.monotonic(), tuple(f"{prefix}/{device['name']}" for device in spec["devices"]))
 
 
-def _node(stored: dict[str, Any], deleted: bool) -> Node:
-    name = stored["metadata"]["name"]
-    capacity = {} if name == EXTREME else _amounts(stored["status"]["allocatable"])
-    cordoned = stored["spec"].get("unschedulable", name.startswith((OVERFLOW, ARENA)))
-    return Node(time.monotonic(), name, capacity, cordoned, deleted)
+def _node(stored: dict[str, Any], revision: int, deleted: bool) -> Node:
+    name, taints = stored["metadata"]["name"], {taint["key"] for taint in stored["spec"].get("taints", ())}
+    return Node(
+        time.monotonic(),
+        name,
+        capacity={} if name == EXTREME else _amounts(stored["status"]["allocatable"]),
+        cordoned=stored["spec"].get("unschedulable", False),
+        deleted=deleted,
+        tainted=MAINTENANCE in taints,
+        reserved=bool(taints - {MAINTENANCE}),
+        revision=revision,
+    )
 
 
 def _amounts(quantities: dict[str, str]) -> dict[str, int]:

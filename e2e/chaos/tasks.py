@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import time
-from typing import TYPE_CHECKING, Any
+from contextlib import contextmanager
+from typing import TYPE_CHECKING, Any, TypeVar
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine
+    from collections.abc import Callable, Coroutine, Iterator
+
+T = TypeVar("T")
 
 
 class Tasks(asyncio.TaskGroup):
@@ -28,6 +31,16 @@ class Tasks(asyncio.TaskGroup):
         for task in self._running:
             task.cancel()
         await super().__aexit__(*exc_info)
+
+
+@contextmanager
+def installed(items: list[T], item: T) -> Iterator[T]:
+    """Keep an item in a list for the duration of a block."""
+    items.append(item)
+    try:
+        yield item
+    finally:
+        items.remove(item)
 
 
 async def eventually(condition: Callable[[], object], seconds: float) -> bool:

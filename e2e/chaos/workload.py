@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from e2e import berth, devices
 from e2e.chaos import extender
-from e2e.chaos.store import ARENA, DRIVER_LABEL, EXTREME, OVERFLOW
+from e2e.chaos.store import DRIVER_LABEL, EXTREME, MAINTENANCE, ROLE_LABEL
 from e2e.controlplane.api import ApiError
 from e2e.controlplane.nodes import node
 
@@ -28,9 +28,12 @@ PRIORITY_CLASS = "urgent"
 _TICK = 0.25
 _DRIVER, _DEVICE_RESOURCE = "gpu.example.com", "example.com/gpu"
 _DEVICE_COUNT = 8
+STAGE_DRIVER = "stage.example.com"
+"""The driver for the pods that a fault makes wait in PreBind. It has devices to spare."""
 _DEVICE_POD_COUNT = 16
 _DEVICE_POD_FINISH_CHANCE = 0.3
 _SHARED_CLAIMS = ("shared-a", "shared-b")
+_CLOSURES = ({"unschedulable": True}, {"taints": [{"key": MAINTENANCE, "effect": "NoSchedule"}]})
 
 
 class Workload:
@@ -50,6 +53,7 @@ class Workload:
         for _ in range(_NODE_COUNT):
             await self._add_node()
         await self.add_driver(_DRIVER, _DEVICE_COUNT, extendedResourceName=_DEVICE_RESOURCE)
+        await self.add_driver(STAGE_DRIVER, 2 * _DEVICE_COUNT)
         for name in _SHARED_CLAIMS:
             await self.create(devices.claim(name, "default", devices.request(_DRIVER)))
 
@@ -62,7 +66,7 @@ class Workload:
     async def churn(self, stop: asyncio.Event) -> None:
         """Replace pods and nodes until `stop` is set."""
         while not stop.is_set():
-            pods = [pod for pod in self._store.pods.values() if not pod.gang]
+            pods = [pod for pod in self._store.pods.values() if not pod.gang and not pod.role]
             with_device = _DEVICE_POD_COUNT - sum(bool(pod.driver) for pod in pods)
             await asyncio.gather(*(self._add_pod(device=each < with_device) for each in range(_POD_COUNT - len(pods))))
             await self.finish_pods(2)
@@ -89,17 +93,26 @@ class Workload:
 
     def bound_pods(self) -> list[str]:
         """Return the names of the ordinary pods that have a node."""
-        return [pod.name for pod in self._store.pods.values() if pod.node and pod.requests and not pod.gang]
+        pods = self._store.pods.values()
+        return [pod.name for pod in pods if pod.node and pod.requests and not pod.gang and not pod.role]
 
-    def new_pod(self, prefix: str, *requests: dict[str, str], driver: str = "", **spec: Any) -> dict[str, Any]:
-        """Return a pod manifest with one container for each of `requests`. `driver` only sets its label."""
+    def new_name(self, prefix: str) -> str:
+        """Return a name that has not been used."""
+        return f"{prefix}-{next(self._numbers)}"
+
+    def new_pod(
+        self, prefix: str, *requests: dict[str, str], driver: str = "", role: str = "", **spec: Any
+    ) -> dict[str, Any]:
+        """Return a pod manifest with one container for each of `requests`. `driver` and `role` only set labels."""
         containers = [
             {"name": f"app-{index}", "image": "app", "resources": {"requests": amounts, "limits": amounts}}
             for index, amounts in enumerate(requests)
         ]
-        name = f"{prefix}-{next(self._numbers)}"
+        name = self.new_name(prefix)
         pod = berth.pod(name, "default", containers=containers, terminationGracePeriodSeconds=0, **spec)
-        pod["metadata"]["labels"] |= {DRIVER_LABEL: driver} if driver else {}
+        pod["metadata"]["labels"] |= {
+            key: value for key, value in ((DRIVER_LABEL, driver), (ROLE_LABEL, role)) if value
+        }
         return pod
 
     async def create(self, manifest: dict[str, Any]) -> None:
@@ -131,19 +144,21 @@ class Workload:
         await self.create(self.new_pod("pod", requests, driver=driver, priorityClassName=priority, **claims))
 
     async def _add_node(self) -> None:
-        await self.create(node(f"node-{next(self._numbers)}", cpu="3500m", memory="8Gi", pods="5"))
+        await self.create(node(self.new_name("node"), cpu="3500m", memory="8Gi", pods="5"))
 
     async def _change_node(self) -> None:
-        """Take the next step of a node replacement: cordon, then uncordon or delete, then add."""
-        nodes = [one for one in self._store.nodes.values() if not one.name.startswith((EXTREME, OVERFLOW, ARENA))]
-        target = next((one for one in nodes if one.cordoned), self._rng.choice(nodes))
+        """Take the next step of a node replacement: cordon or taint, then undo that or delete, then add."""
+        nodes = [one for one in self._store.nodes.values() if not one.reserved]
+        target = next((one for one in nodes if one.closed), self._rng.choice(nodes))
         path = f"{NODES}/{target.name}"
         if len(nodes) < _NODE_COUNT:
             await self._add_node()
-        elif target.cordoned and self._rng.random() < 0.7:
+        elif not target.closed:
+            await self.patch(path, {"spec": self._rng.choice(_CLOSURES)})
+        elif self._rng.random() < 0.7:
             await attempt(self._api.delete, path)
         else:
-            await self.patch(path, {"spec": {"unschedulable": not target.cordoned}})
+            await self.patch(path, {"spec": {"unschedulable": False, "taints": None}})
 
 
 async def attempt(call: Callable[..., object], *args: Any, **kwargs: Any) -> bool:

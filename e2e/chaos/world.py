@@ -16,8 +16,10 @@ from e2e.chaos.extender import Extender
 from e2e.chaos.gangs import Gangs
 from e2e.chaos.proxy import Proxy
 from e2e.chaos.replicas import Replicas
+from e2e.chaos.rival import Rival
 from e2e.chaos.store import Store
 from e2e.chaos.tasks import Tasks, eventually
+from e2e.chaos.tenant import Tenant, hanging_webhook
 from e2e.chaos.workload import Workload
 
 if TYPE_CHECKING:
@@ -43,6 +45,9 @@ class World:
     gangs: Gangs
     arenas: list[Arena]
     extender: Extender
+    store: Store
+    rival: Rival
+    tenant: Tenant
 
 
 @asynccontextmanager
@@ -51,7 +56,12 @@ async def running(
 ) -> AsyncIterator[World]:
     """Run two replicas behind the proxy and append what happens to the history."""
     extender, store = Extender(), Store(history)
-    async with _session() as session, extender.serve() as extender_config, Tasks() as tasks:
+    async with (
+        _session() as session,
+        extender.serve() as extender_config,
+        hanging_webhook() as webhook,
+        Tasks() as tasks,
+    ):
         proxy = Proxy(cluster, session, history, tasks)
         replicas = Replicas(Deployment(cluster, extender_config, tuple({*sabotage} - {"groups"})), proxy, history)
         workload = Workload(cluster.api, store, rng)
@@ -63,9 +73,12 @@ async def running(
         arenas = [Arena(kind, cluster.api, workload, store, history, grouped=grouped) for kind in API_VERSIONS]
         for arena in arenas:
             await arena.set_up()
+        tenant = Tenant(cluster, workload, store, history, webhook)
+        await tenant.set_up()
         for _ in range(2):
             tasks.start(replicas.supervise())
-        yield World(cluster, history, proxy, replicas, workload, gangs, arenas, extender)
+        rival = Rival(cluster.api, workload)
+        yield World(cluster, history, proxy, replicas, workload, gangs, arenas, extender, store, rival, tenant)
 
 
 @asynccontextmanager

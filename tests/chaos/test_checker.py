@@ -11,7 +11,23 @@ from signal import SIGKILL, SIGTERM
 import pytest
 
 from e2e.chaos import checker
-from e2e.chaos.history import Audit, Claim, Exit, Gang, Lease, Node, Pod, Pool, Queue, Unhandled, Write
+from e2e.chaos.history import (
+    RIVAL,
+    TENANT,
+    Audit,
+    Bind,
+    Claim,
+    Exit,
+    Gang,
+    Lease,
+    Node,
+    Pod,
+    Pool,
+    Queue,
+    Read,
+    Unhandled,
+    Write,
+)
 
 NODE = Node(0, "node", {"cpu": 4, "memory": 4, "pods": 2})
 
@@ -59,6 +75,11 @@ CORRECT = {
     "gang waits for a member": [*QUEUE, *gang("g", ""), audit()],
     "room for both gangs": [*QUEUE, Queue(0, "queue", {"cpu": 4}), *INTERLEAVED],
     "queue room reused": [*FULL_QUEUE, *gang("g", "node", deleted=True), *gang("h", "node", "node"), audit(pods=4)],
+    "queue room of a terminating pod reused": [
+        *FULL_QUEUE,
+        *gang("g", "node", terminating=True),
+        *gang("h", "node", "node"),
+    ],
     "an arena keeps no order": [
         *ARENA,
         Queue(0, "queue", {"cpu": 3}, arena=True),
@@ -72,6 +93,11 @@ CORRECT = {
     "bound pod updated": [pod("first", "node"), pod("p", "node")],
     "pending pod too large": [pod("p", cpu=3, unschedulable=True), audit(pending=1)],
     "node cordoned": [replace(NODE, cordoned=True), pod("p"), audit(pending=1)],
+    "node tainted": [replace(NODE, tainted=True), pod("p"), audit(pending=1)],
+    "node reserved": [replace(NODE, reserved=True), pod("p"), audit(pending=1)],
+    "the rival's pod is pending": [pod("p", role=RIVAL), audit()],
+    "the rival has the room": [pod("p"), pod("q", "node", role=RIVAL), audit(pending=1, pods=2)],
+    "only the tenant waits": [pod("p", role=TENANT), replace(audit(assumed_pods=1), misbehavior=("hung",))],
     "node deleted": [replace(NODE, deleted=True), pod("p"), audit(pending=1, nodes=0)],
     "takeover": [Lease(0, 2, "b"), write("b"), Exit(0, "a", 1, lease_disturbed=True)],
     "signals": [Exit(0, "a", 0, SIGTERM), Exit(0, "b", -SIGKILL, SIGKILL)],
@@ -98,6 +124,20 @@ FAULTY = {
     "memory": (checker.OVERCOMMIT, [pod("p", "node", memory=3)]),
     "pod slots": (checker.OVERCOMMIT, [pod(name, "node", cpu=1, memory=1) for name in "pq"]),
     "gone by the end": (checker.OVERCOMMIT, [pod("p", "node", cpu=3), pod("first", deleted=True), audit()]),
+    "bind to a full node": (
+        checker.ROOM_GONE,
+        [
+            Read(0, "a", "pods", 1, 1),
+            pod("p", cpu=3, revision=2),
+            Bind(0, "a", "p", "node", 1, 1, 2),
+            pod("q", revision=3),
+        ],
+    ),
+    "pod waits for the tenant": (checker.STALLED, [pod("p"), replace(audit(), misbehavior=("hung",))]),
+    "gang waits for the tenant": (
+        checker.STALLED,
+        [*QUEUE, *gang("g", "", ""), replace(audit(), misbehavior=("root",))],
+    ),
     "after takeover": (checker.DEPOSED_WRITE, [Lease(0, 2, "b"), write("a")]),
     "after release": (checker.DEPOSED_WRITE, [Lease(0, 2, ""), write("a")]),
     "after a delayed renewal response": (checker.DEPOSED_WRITE, [Lease(0, 3, "b"), Lease(0, 2, "a"), write("a")]),
