@@ -32,7 +32,8 @@ class Rivals:
         shape = pod.shape.shared
         self.pod = pod
         self.fresh = fresh
-        self.pin = shape.node_name if isinstance(shape, PinnedShape) else ""
+        chosen = pod.nominated_node_name if fresh else ""  # Its binding cycle waits, as for a volume.
+        self.pin = shape.node_name if isinstance(shape, PinnedShape) else chosen
         self.key: Hashable = shape.body, pod.scheduler_name, pod.priority
         self.count = 0
         self.last_bound = -math.inf
@@ -85,6 +86,9 @@ class PendingRivals:
         elif pod.uid not in self._pods:
             self._add(pod, fresh=True)
             self._expiry[pod.uid] = self._clock() + self._timeout
+        elif known is not None and known.fresh and pod.nominated_node_name not in ("", known.pin):
+            self._leave_index(known)
+            self._add(pod, fresh=True)
 
     def bound(self, pod: PodInfo) -> None:
         """Remove a known pod that its scheduler has bound."""
@@ -100,8 +104,10 @@ class PendingRivals:
             self._stalled.pop((settled_by.scheduler_name, settled_by.namespace), None)
             self.version += 1
         self._expiry.pop(uid, None)
-        if (rivals := self._pods.pop(uid, None)) is None:
-            return
+        if (rivals := self._pods.pop(uid, None)) is not None:
+            self._leave_index(rivals)
+
+    def _leave_index(self, rivals: Rivals) -> None:
         rivals.count -= 1
         if not rivals.count:
             index = self._fresh if rivals.fresh else self._unschedulable
@@ -146,7 +152,7 @@ class PendingRivals:
             assert rivals is not None
             self.remove(uid)
             self._pods[uid] = None
-            if rivals.pod.scheduler_name in self._alive:
+            if rivals.pod.scheduler_name in self._alive and not rivals.pin:
                 _renew(self._stalled, (rivals.pod.scheduler_name, rivals.pod.namespace), until + _STALLED_FOR)
         if _pop_expired(self._stalled, now):
             self.version += 1

@@ -90,3 +90,11 @@ def test_unschedulable_pods_contend_for_new_room_while_their_scheduler_binds_the
     rivals.clock.advance(TIMEOUT)
     rivals.put(theirs("b").on("m"))
     assert (rivals.count(), rivals.idle) == (0, True)
+
+
+def test_a_pod_that_waits_for_its_volume_is_a_candidate_only_for_its_nominated_node(rivals):
+    rivals.put(theirs("a"), theirs("a").nominated("m"))
+    assert (rivals.count("n"), rivals.count("m")) == (0, 1)
+    rivals.clock.advance(TIMEOUT)
+    rivals.put(theirs("b"))
+    assert rivals.count("m") == 1
