@@ -108,13 +108,16 @@ def measure_waits(scenario: str, nodes: int, groups: int, gangs: int) -> list[fl
         def wait_of(name: str) -> float:
             cluster.api.create_all(sessions.gang(name, other, "1"))
             start = time.monotonic()
-            wait_until(f"{name} is bound", lambda: all(berth.placements(cluster, other).values()), 600, interval=0.05)
+            wait_until(
+                f"{name} is bound", lambda: all(berth.placements(cluster, other).values()), timeout=600, interval=0.05
+            )
             seconds = time.monotonic() - start
             time.sleep(0.7)
             return seconds
 
         with berth.Berth(cluster, *flags, kubeconfig=cluster.kubeconfig()):
-            wait_of("first")  # It waits for the first search of every group.
+            for name in ("first", "second"):  # They wait for the first search of every group, and the rest after it.
+                wait_of(name)
             return [wait_of(f"gang-{number}") for number in range(gangs)]
 
 
