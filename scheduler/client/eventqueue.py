@@ -58,7 +58,7 @@ class EventQueue:
 
     def take(self, admits: Callable[[str], bool] = lambda _namespace: True) -> tuple[Event, bool] | None:
         """Pop the next event of a namespace that `admits` accepts, and whether it is a patch; or return None."""
-        if self._held and not self._due:
+        if not self._size or (self._held and not self._due):
             return None
         namespace = next(filter(admits, self._waiting), None)
         if namespace is None:

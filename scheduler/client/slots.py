@@ -43,10 +43,11 @@ class Rank(IntEnum):
 class _Lane:
     """The writes of one namespace and rank. It is slow from a stall until it has none left and a write is prompt."""
 
-    __slots__ = ("held", "namespace", "rank", "stalled", "used_at", "waiting", "window")
+    __slots__ = ("binds", "held", "namespace", "rank", "stalled", "used_at", "waiting", "window")
 
     def __init__(self, rank: Rank, namespace: str | None, now: int) -> None:
         self.rank = rank
+        self.binds = rank is Rank.BIND
         self.namespace = namespace
         self.window = _INITIAL_WINDOW
         self.held = 0
@@ -165,11 +166,11 @@ class Slots:
         elif lane in self._slow:
             if not lane.stalled:
                 self._slow.remove(lane)
-        elif lane.window < min(2 * lane.held, self._limit):  # a window that is not being used proves nothing
+        elif lane.window < 2 * lane.held:  # a window that is not being used proves nothing
             lane.window += 1
         lane.held -= 1
         lane.used_at = self._ticks
-        if lane.rank is not Rank.BIND:
+        if not lane.binds:
             self._other_than_binds -= 1
         if any(self._queued):
             self._grant()
@@ -186,23 +187,21 @@ class Slots:
         return len(self._holders) < self._limit and (rank is Rank.BIND or self._other_than_binds < self._unreserved)
 
     def _admits(self, lane: _Lane) -> bool:
-        if not self._has_capacity(lane.rank):
-            return False
-        if lane.namespace is None:
-            return True
         if lane in self._slow:
-            return lane.held < max(_MIN_SLOW_SHARE, _SLOW_SLOTS // len(self._slow))
-        return lane.held < _INITIAL_WINDOW or (
+            return lane.held < max(_MIN_SLOW_SHARE, _SLOW_SLOTS // len(self._slow)) and self._has_capacity(lane.rank)
+        if lane.held < _INITIAL_WINDOW or lane.namespace is None:
+            return self._has_capacity(lane.rank)
+        return (
             lane.held < lane.window
             and 3 * len(self._holders) < 2 * self._limit
-            and (lane.rank is Rank.BIND or 3 * self._other_than_binds < self._unreserved)
+            and (lane.binds or 3 * self._other_than_binds < self._unreserved)
         )
 
     def _hold(self, slot: Slot, lane: _Lane) -> None:
         self._holders[slot] = lane
         slot.taken_at, slot.stalled = self._ticks, False
         lane.held += 1
-        if lane.rank is not Rank.BIND:
+        if not lane.binds:
             self._other_than_binds += 1
 
     def _grant(self) -> None:
