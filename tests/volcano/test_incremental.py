@@ -4,7 +4,7 @@ import json
 from random import Random
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 from msgspec.structs import asdict, replace
 
@@ -222,6 +222,7 @@ def replay(seed, steps=12):
 
 @settings(max_examples=40)
 @given(st.integers(0, 2**32))
+@example(971802)  # The hierarchy breaks for a group that was admitted without pods.
 def test_sessions_that_skip_blocked_groups_equal_sessions_from_scratch(seed):
     replay(seed)
 

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from scheduler.concurrency.suspension import checkpoint
 from scheduler.volcano.model.result import changed_keys
+from scheduler.volcano.model.task import TaskStatus
 from scheduler.volcano.session.report import job_result
 
 if TYPE_CHECKING:
@@ -66,7 +67,9 @@ def _remember(session: Session, blocked: BlockedJobs, results: list[JobResult], 
         by_job.setdefault(event.job, []).append(event)
     for result in results:
         checkpoint()
-        if result.key in moved or result.deferred or any(hold.stage == "error" for hold in result.holds):
+        job = session.jobs[result.key]
+        waits = job.is_pending() or job.with_status(TaskStatus.PENDING)  # not so a group admitted before its pods exist
+        if not waits or result.key in moved or result.deferred or any(hold.stage == "error" for hold in result.holds):
             blocked.discard(result.key)
         else:
-            blocked.add(session.jobs[result.key], result, by_job.get(result.key, ()))
+            blocked.add(job, result, by_job.get(result.key, ()))
