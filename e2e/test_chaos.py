@@ -9,7 +9,7 @@ import pytest
 
 from e2e.chaos import checker, lost_room, tenant
 from e2e.chaos.__main__ import main
-from e2e.chaos.faults import KINDS
+from e2e.chaos.faults import KINDS, NEIGHBORS
 from e2e.chaos.history import RIVAL, Audit, Gang, Lease, Pod, Write
 from e2e.chaos.runner import Plan, count_faults, run
 
@@ -22,8 +22,6 @@ pytestmark = [
     # asyncio can leak the proxy's sockets when a port closes during a handshake. Berth runs in other processes.
     pytest.mark.filterwarnings("ignore:unclosed:ResourceWarning"),
 ]
-NEIGHBORS = (*lost_room.FAULTS, *tenant.FAULTS)
-"""These faults are slow, so they share a run of their own."""
 
 
 @pytest.fixture

@@ -29,9 +29,11 @@ _RATE_LIMIT = {"qps": 60, "burst": 10}
 
 
 class Deployment:
-    """Installs the chart's RBAC and CRDs, and starts scheduler processes."""
+    """Installs the chart's RBAC and CRDs, and starts scheduler processes. `short_lease` replaces its lease."""
 
-    def __init__(self, cluster: ControlPlane, extender: dict[str, Any], sabotage: tuple[str, ...]) -> None:
+    def __init__(
+        self, cluster: ControlPlane, extender: dict[str, Any], sabotage: tuple[str, ...], *, short_lease: bool
+    ) -> None:
         helm = chart.Helm(str(tools.binary("helm")), cluster.directory)
         objects = helm.render("--include-crds", *(f"--set={value}" for value in _VALUES))
         for folder in ("volcano", "scheduler-plugins"):
@@ -45,7 +47,7 @@ class Deployment:
         self._user = {"token": cluster.service_account_token(berth.NAMESPACE, berth.ACCOUNT)}
         self._arguments = chart.container(objects)["args"] + [f"--no-{safeguard}" for safeguard in sabotage]
         self._config = {**chart.configuration(objects), "extenders": [extender]}
-        self._config["leaderElection"].update(_ELECTION)
+        self._config["leaderElection"].update(_ELECTION if short_lease else {})
         self._config["profiles"][0] |= {"plugins": _PLUGINS, "pluginConfig": _PLUGIN_CONFIG}
         package = self.directory / "chaos-0.dist-info"
         package.mkdir()

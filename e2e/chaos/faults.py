@@ -368,3 +368,5 @@ TRANSIENTS = {
 """Faults that overlap freely."""
 
 KINDS = DISRUPTIONS | TRANSIENTS
+NEIGHBORS = (*lost_room.FAULTS, *tenant.FAULTS)
+"""The faults of room and of the tenant. They need no short lease, which a busy machine makes a leader lose."""

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 from e2e import devices
 from e2e.chaos import arenas, checker
-from e2e.chaos.faults import DISRUPTIONS, KINDS, TRANSIENTS
+from e2e.chaos.faults import DISRUPTIONS, KINDS, NEIGHBORS, TRANSIENTS
 from e2e.chaos.history import Fault, save
 from e2e.chaos.store import APISERVER_ARGUMENTS
 from e2e.chaos.tasks import eventually
@@ -86,7 +86,8 @@ def draw(kinds: dict[str, Kind], plan: Plan) -> Iterator[tuple[str, random.Rando
 
 
 async def _run(plan: Plan, cluster: ControlPlane, history: History) -> None:
-    async with running(cluster, history, random.Random(plan.seed), plan.sabotage) as world:
+    short_lease = not set(plan.kinds).issubset(NEIGHBORS)
+    async with running(cluster, history, random.Random(plan.seed), plan.sabotage, short_lease=short_lease) as world:
         await eventually(lambda: world.replicas.ready() or checker.check(history), _START_TIMEOUT)
         if not world.replicas.ready():
             raise RuntimeError(f"the replicas did not become ready; their logs are in {cluster.directory}")

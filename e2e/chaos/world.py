@@ -52,7 +52,7 @@ class World:
 
 @asynccontextmanager
 async def running(
-    cluster: ControlPlane, history: History, rng: random.Random, sabotage: tuple[str, ...]
+    cluster: ControlPlane, history: History, rng: random.Random, sabotage: tuple[str, ...], *, short_lease: bool
 ) -> AsyncIterator[World]:
     """Run two replicas behind the proxy and append what happens to the history."""
     extender, store = Extender(), Store(history)
@@ -63,7 +63,8 @@ async def running(
         Tasks() as tasks,
     ):
         proxy = Proxy(cluster, session, history, tasks)
-        replicas = Replicas(Deployment(cluster, extender_config, tuple({*sabotage} - {"groups"})), proxy, history)
+        deployment = Deployment(cluster, extender_config, tuple({*sabotage} - {"groups"}), short_lease=short_lease)
+        replicas = Replicas(deployment, proxy, history)
         workload = Workload(cluster.api, store, rng)
         tasks.start(store.follow(cluster, session))
         await workload.set_up()
