@@ -327,6 +327,14 @@ AT_EVICTION: dict[str, tuple[str, Refusal | str, int]] = {
     "cut at the condition": ("PATCH", CUT_AFTER, 1),
     "cut at the deletion, before it took effect": ("DELETE", CUT_BEFORE, 1),
 }
+RETRIED_AT_EVICTION = {
+    "conflict at the condition",
+    "internal error at the condition",
+    "throttled at the deletion",
+    "cut at the condition",
+    "cut at the deletion, before it took effect",
+}
+"""The cases in which a retry of the request succeeds."""
 
 
 def preempt(stage: Stage, method: str, outcome: Refusal | str, times: int) -> None:
@@ -338,13 +346,24 @@ def preempt(stage: Stage, method: str, outcome: Refusal | str, times: int) -> No
     stage.create(stage.pod("it", units="2", priorityClassName=URGENT))
 
 
-@pytest.mark.parametrize(("method", "outcome", "times"), AT_EVICTION.values(), ids=AT_EVICTION.keys())
-def test_an_eviction_that_fails(stages: dict[str, Stage], method: str, outcome: Refusal | str, times: int) -> None:
+def without_backoff(told: dict[str, Any]) -> dict[str, Any]:
+    """Leave out the events and states with which only Berth reports a failed eviction."""
+
+    def others(items: list[Any]) -> list[Any]:
+        return [item for item in items if "PreemptionFailed" not in str(item) and "backing off" not in str(item)]
+
+    return told | {key: {name: others(items) for name, items in told[key].items()} for key in ("events", "history")}
+
+
+@pytest.mark.parametrize("case", AT_EVICTION)
+def test_an_eviction_that_fails(stages: dict[str, Stage], case: str) -> None:
     told = {}
     for name, stage in stages.items():  # one after the other: a deletion wakes pods of both
-        preempt(stage, method, outcome, times)
+        preempt(stage, *AT_EVICTION[case])
         told[name] = told_when_bound(stage, "victim")
-    assert told[OURS] == told[THEIRS]
+    assert without_backoff(told[OURS]) == told[THEIRS]
+    reasons = [event["reason"] for event in told[OURS]["events"]["it"]]
+    assert ("PreemptionFailed" in reasons) is (case not in RETRIED_AT_EVICTION)
 
 
 @pytest.mark.parametrize("method", ["PATCH", "DELETE"])
