@@ -80,7 +80,7 @@ def test_a_denied_deletion_backs_off_with_an_event(control_plane, add_nodes, emp
         conditions = api.get(path)["status"].get("conditions", ())
         return next((one["status"] for one in conditions if one["type"] == "DisruptionTarget"), None)
 
-    with ExitStack() as cleanup, Berth(control_plane) as berth:
+    with ExitStack() as cleanup, Berth(control_plane, name="denied") as berth:
         deny_deletions(api, cleanup, emptied)
         cleanup.callback(release := partial(api.patch, path, {"metadata": {"labels": None}}, kind="merge"))
         wait_until("the policy is in force", is_denied)
