@@ -59,13 +59,16 @@ def both_schedulers(
 
 
 def create(cluster: ControlPlane, manifests: Sequence[chart.Object], rate: float) -> None:
-    """Create objects in order, `rate` a second, or all at once if it is 0."""
+    """Create objects all at once if `rate` is 0, and otherwise `rate` a second.
+
+    They then come in pairs without a pause, so that the two schedulers decide at the same time.
+    """
     if not rate:
         cluster.api.create_all(manifests)
         return
     start = time.monotonic()
     for number, manifest in enumerate(manifests):
-        time.sleep(max(0.0, start + number / rate - time.monotonic()))
+        time.sleep(max(0.0, start + (number - number % 2) / rate - time.monotonic()))
         cluster.api.create(manifest)
 
 

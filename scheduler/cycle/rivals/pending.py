@@ -16,6 +16,9 @@ if TYPE_CHECKING:
 DEFAULT_SCHEDULER: Final = "default-scheduler"
 REACTION: Final = 1.0
 """Seconds in which a scheduler is expected to retry a pod that fits again, or to show that it exists."""
+LINGER: Final = 0.04
+"""Seconds for which a pod waits for a rival that is not there yet, if one came within the last `REACTION`."""
+_RECENT_KINDS: Final = 2
 _STALLED_FOR: Final = 60.0
 
 
@@ -48,8 +51,9 @@ class PendingRivals:
     `version` increases whenever the result of `candidates` may have grown, or a node may have less room.
     """
 
-    def __init__(self, timeout: float, clock: Callable[[], float]) -> None:
+    def __init__(self, timeout: float, clock: Callable[[], float], linger: float = LINGER) -> None:
         self._timeout = timeout
+        self._linger = linger
         self._clock = clock
         self.version = 0
         self._pods: dict[str, Rivals | None] = {}
@@ -61,12 +65,15 @@ class PendingRivals:
         self._stalled: OrderedDict[tuple[str, str], float] = OrderedDict()
         self._freed: OrderedDict[str, float] = OrderedDict()
         """When the entries of these three expire, earliest first: fresh pods, stalled tenants, nodes with new room."""
+        self._expected: dict[Hashable, Rivals] = {}
+        """One pod of each kind that arrived last. Pods tend to come together, so more are expected for a while."""
+        self._expected_until = -math.inf
         self._alive = {DEFAULT_SCHEDULER}
 
     @property
     def idle(self) -> bool:
         """Whether no node has any candidates."""
-        return not self._fresh and not self._freed
+        return not self._fresh and not self._freed and not self._expected
 
     def __contains__(self, uid: str) -> bool:
         return uid in self._pods
@@ -86,6 +93,7 @@ class PendingRivals:
         elif pod.uid not in self._pods:
             self._add(pod, fresh=True)
             self._expiry[pod.uid] = self._clock() + self._timeout
+            self._expect_more(pod)
         elif known is not None and known.fresh and pod.nominated_node_name not in ("", known.pin):
             self._leave_index(known)
             self._add(pod, fresh=True)
@@ -128,6 +136,8 @@ class PendingRivals:
         Anyone can name a scheduler that does not exist, so one that has settled no pod yet gets only `REACTION`.
         """
         self._expire()
+        if waited < self._linger:
+            yield from (rivals for rivals in self._expected.values() if rivals.key not in self._fresh.get("", ()))
         for pin in (node, ""):
             for rivals in self._fresh.get(pin, {}).values():
                 name = rivals.pod.scheduler_name
@@ -145,8 +155,19 @@ class PendingRivals:
         rivals.count += 1
         self.version += 1
 
+    def _expect_more(self, pod: PodInfo) -> None:
+        expected = Rivals(pod, fresh=True)
+        if self._linger and not expected.pin:
+            expected.count = 1
+            self._expected[expected.key] = self._expected.pop(expected.key, expected)
+            if len(self._expected) > _RECENT_KINDS:
+                del self._expected[next(iter(self._expected))]
+            self._expected_until = self._clock() + REACTION
+
     def _expire(self) -> None:
         now = self._clock()
+        if now >= self._expected_until:
+            self._expected.clear()
         for uid, until in _pop_expired(self._expiry, now):
             rivals = self._pods[uid]
             assert rivals is not None

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 from scheduler.api.conditions import is_terminal
 from scheduler.cycle.rivals.contention import contender
-from scheduler.cycle.rivals.pending import PendingRivals
+from scheduler.cycle.rivals.pending import LINGER, PendingRivals
 from scheduler.devices.usage import CLAIMS
 
 if TYPE_CHECKING:
@@ -39,13 +39,14 @@ class Yielding:
         *,
         listed: Callable[[], bool] = lambda: True,
         clock: Callable[[], float] = time.monotonic,
+        linger: float = LINGER,
     ) -> None:
         self._state = state
         self._own = frozenset(own)
         self._listed = listed
         self.timeout = timeout
         self.clock = clock
-        self.rivals = PendingRivals(timeout, clock)
+        self.rivals = PendingRivals(timeout, clock, linger)
         self._spent: dict[str, float] = {}
         self._unseen_claims: dict[str, PodInfo] = {}
         """Bound rivals whose allocations are not in the cache yet, because claims have a watch of their own."""

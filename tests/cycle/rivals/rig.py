@@ -49,7 +49,9 @@ def start_yielding(rig):
     """Let a rig yield to OTHER, which has bound a pod before. Return the clock of the waits."""
     clock = Clock()
     scheduler = rig.scheduler
-    scheduler.binding_cycle.check.yielding = Yielding(scheduler.state, scheduler.recorders, TIMEOUT, clock=clock)
+    scheduler.binding_cycle.check.yielding = Yielding(
+        scheduler.state, scheduler.recorders, TIMEOUT, clock=clock, linger=0
+    )
     rig.cluster.put(rival("first").build())
     rig.cluster.put(rival("first").on("elsewhere").build())
     return clock

@@ -18,7 +18,7 @@ LOCAL = AllocationResult(node_selector=NodeSelector(node_selector_terms=(NodeSel
 
 
 def is_contested(*theirs, ours=OURS, nodes=(NODE,), allocations=()):
-    state, rivals = ClusterState(), PendingRivals(10, lambda: 0.0)
+    state, rivals = ClusterState(), PendingRivals(10, lambda: 0.0, linger=0)
     for each in nodes:
         state.set_node(each.build())
     placed = state.assume(state.info(ours.build()), "n")

@@ -3,7 +3,7 @@
 import pytest
 
 from scheduler.cache.state import ClusterState
-from scheduler.cycle.rivals.pending import REACTION, PendingRivals
+from scheduler.cycle.rivals.pending import LINGER, REACTION, PendingRivals
 from tests.builders import pod
 from tests.cycle.rig import Clock
 from tests.cycle.rivals.rig import TIMEOUT, unschedulable
@@ -16,9 +16,9 @@ def theirs(name, scheduler="default-scheduler"):
 
 
 class Tracked(PendingRivals):
-    def __init__(self):
+    def __init__(self, linger=0):
         self.clock, self.state = Clock(), ClusterState()
-        super().__init__(TIMEOUT, self.clock)
+        super().__init__(TIMEOUT, self.clock, linger)
 
     def put(self, *builders, **options):
         for info in (self.state.info(builder.build()) for builder in builders):
@@ -98,3 +98,13 @@ def test_a_pod_that_waits_for_its_volume_is_a_candidate_only_for_its_nominated_n
     rivals.clock.advance(TIMEOUT)
     rivals.put(theirs("b"))
     assert rivals.count("m") == 1
+
+
+def test_another_pod_is_expected_briefly_after_one_has_come():
+    rivals = Tracked(LINGER)
+    rivals.put(theirs("a"))
+    assert rivals.count() == 1
+    rivals.put(theirs("a").on("m"))
+    assert (rivals.count(), rivals.count(waited=LINGER)) == (1, 0)
+    rivals.clock.advance(REACTION)
+    assert (rivals.count(), rivals.idle) == (0, True)
