@@ -23,6 +23,8 @@ CONFLICT = status(
     409, "Conflict", 'Operation cannot be fulfilled on pods/binding "a": pod a is already assigned to node "n1"'
 )
 QUICK = BindSettings(request_timeout=0.3, backoff_base=0.001, backoff_cap=0.01)
+PATIENT = BindSettings(backoff_base=0.001, backoff_cap=0.01)
+"""For tests in which a pause of the machine must not turn a response into a timeout."""
 
 
 async def login_page(request):
@@ -41,8 +43,13 @@ LOST = {
 
 
 @pytest.fixture
-def bind(session):
-    binder = Binder(session, QUICK)
+def settings():
+    return QUICK
+
+
+@pytest.fixture
+def bind(session, settings):
+    binder = Binder(session, settings)
     return lambda: binder.bind("ns", "a", "uid-a", "n1")
 
 
@@ -118,6 +125,7 @@ async def test_our_own_earlier_bind_met_by_the_second_attempt_is_a_success(serve
     ],
     ids=["bound by another", "replaced", "deleted", "forbidden", "throttled", "invalid"],
 )
+@pytest.mark.parametrize("settings", [PATIENT], ids=["patient"])
 async def test_a_definite_refusal_is_taken_at_its_word(server, bind, answer, expected):
     server.on("POST", BINDING, answer)
     with pytest.raises(expected):
