@@ -3,17 +3,16 @@
 from __future__ import annotations
 
 import asyncio
-import logging
 from typing import TYPE_CHECKING, Any, Final
 
 from msgspec.structs import replace
+
+from scheduler.concurrency.tasks import start_task
 
 if TYPE_CHECKING:
     from collections.abc import Coroutine
 
     from scheduler.framework.handle import Handle
-
-log = logging.getLogger(__name__)
 
 _SHARED: Final = "berth.dev/backlog"
 
@@ -34,9 +33,7 @@ class Backlog:
         if self._closed:
             work.close()
             return
-        task = asyncio.get_running_loop().create_task(work)
-        self._tasks.add(task)
-        task.add_done_callback(self._finished)
+        start_task(work, self._tasks, "write")
 
     async def wait(self) -> None:
         """Wait for the tasks that are running now."""
@@ -49,11 +46,6 @@ class Backlog:
         for task in self._tasks:
             task.cancel()
         await self.wait()
-
-    def _finished(self, task: asyncio.Task[None]) -> None:
-        self._tasks.discard(task)
-        if not task.cancelled() and (exc := task.exception()) is not None:
-            log.error("A background write failed", exc_info=exc)
 
 
 def with_backlog(handle: Handle) -> Handle:
