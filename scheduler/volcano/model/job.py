@@ -177,6 +177,10 @@ class Job:
         """Return whether the group still has to be enqueued."""
         return self._phase == PENDING
 
+    def is_unplaced(self) -> bool:
+        """Return whether the group has to be enqueued or has pending tasks. One enqueued without pods has neither."""
+        return self.is_pending() or bool(self.with_status(TaskStatus.PENDING))
+
     def is_ready(self) -> bool:
         """Return whether minMember is met. Pending BestEffort tasks count."""
         return self.ready_count + self.pending_best_effort >= self.min_member

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, NamedTuple
 from scheduler.api.volcano import INQUEUE
 from scheduler.volcano.model.job import Job
 from scheduler.volcano.model.resource import EMPTY, Resource
-from scheduler.volcano.model.task import TaskStatus
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping
@@ -37,7 +36,7 @@ class Sum:
 
 
 class Entry(NamedTuple):
-    """What a job adds to the totals. Each change to the job makes a new entry."""
+    """A job's contribution to the totals. Each change to the job creates a new entry."""
 
     queue: str
     allocated: Resource
@@ -89,7 +88,7 @@ class Roster(dict[str, Job]):
             self._account(job, new, 1)
         self[key] = self.usage[job.queue].jobs[key] = job
         self.entries[key] = new
-        if job.is_pending() or job.with_status(TaskStatus.PENDING):
+        if job.is_unplaced():
             self._unplaced[key] = job
         else:
             self._unplaced.pop(key, None)

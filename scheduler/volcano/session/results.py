@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING
 
 from scheduler.concurrency.suspension import checkpoint
 from scheduler.volcano.model.result import changed_keys
-from scheduler.volcano.model.task import TaskStatus
 from scheduler.volcano.session.report import job_result
 
 if TYPE_CHECKING:
@@ -68,8 +67,8 @@ def _remember(session: Session, blocked: BlockedJobs, results: list[JobResult], 
     for result in results:
         checkpoint()
         job = session.jobs[result.key]
-        waits = job.is_pending() or job.with_status(TaskStatus.PENDING)  # not so a group admitted before its pods exist
-        if not waits or result.key in moved or result.deferred or any(hold.stage == "error" for hold in result.holds):
+        failed = any(hold.stage == "error" for hold in result.holds)
+        if not job.is_unplaced() or result.key in moved or result.deferred or failed:
             blocked.discard(result.key)
         else:
             blocked.add(job, result, by_job.get(result.key, ()))
