@@ -12,13 +12,13 @@ from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
-from scheduler.api.node import Taint
 from scheduler.api.nodeaffinity import required_node_affinity
-from scheduler.api.tolerations import NO_SCHEDULE, find_untolerated
+from scheduler.api.tolerations import find_untolerated
 from scheduler.cache.changes import Change
 from scheduler.cache.nodes import NodeView
 from scheduler.cache.ports import ANY_ADDRESS
 from scheduler.devices.classes import class_for, may_be_backed
+from scheduler.framework.explain.node_health import CORDON
 from scheduler.framework.vector.by_value import ByValue
 from scheduler.framework.vector.node_match import RequiredMatch
 
@@ -33,11 +33,10 @@ if TYPE_CHECKING:
     from scheduler.framework.vector.node_match import Mask
 
 _PODS: Final = "pods"
-_CORDON: Final = Taint(key="node.kubernetes.io/unschedulable", effect=NO_SCHEDULE)
 _ELIGIBILITY: Final = int(Change.NODE | Change.LABELS | Change.TAINTS)
 _FEW: Final = 4
 _CROWDING: Final = 2
-"""Of equivalent rivals, a node is assumed to attract `_CROWDING` times its share of the places, and at least `_FEW`."""
+"""A node is assumed to receive `_CROWDING` times its proportional share of equivalent rivals, and at least `_FEW`."""
 _MOST_KINDS: Final = 64
 """With more kinds of rivals than this, every node counts as contested, which bounds the cost of a check."""
 
@@ -132,7 +131,7 @@ def _eligible(nodes: NodeTable, rivals: Rivals) -> Mask:
         mask = RequiredMatch(required_node_affinity(spec.node_selector, spec.affinity)).mask(view)
         tolerated = ByValue(lambda taints: find_untolerated(taints, spec.tolerations) is None)
         mask &= tolerated.gather(nodes.taints, view.rows)
-        if find_untolerated([_CORDON], spec.tolerations) is not None:
+        if find_untolerated([CORDON], spec.tolerations) is not None:
             mask &= ~view.unschedulable
         rivals.memo["eligible"], rivals.memo["eligible at"] = mask, version
     eligible: Mask = rivals.memo["eligible"]

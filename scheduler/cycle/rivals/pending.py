@@ -7,13 +7,13 @@ from collections import OrderedDict
 from typing import TYPE_CHECKING, Any, Final
 
 from scheduler.cache.shapes import PinnedShape
+from scheduler.config.types import DEFAULT_SCHEDULER_NAME
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable, Iterator
 
     from scheduler.cache.pods import PodInfo
 
-DEFAULT_SCHEDULER: Final = "default-scheduler"
 REACTION: Final = 1.0
 """Seconds in which a scheduler is expected to retry a pod that fits again, or to show that it exists."""
 LINGER: Final = 0.04
@@ -68,7 +68,7 @@ class PendingRivals:
         self._expected: dict[Hashable, Rivals] = {}
         """One pod of each kind that arrived last. Pods tend to come together, so more are expected for a while."""
         self._expected_until = -math.inf
-        self._alive = {DEFAULT_SCHEDULER}
+        self._alive = {DEFAULT_SCHEDULER_NAME}
 
     @property
     def idle(self) -> bool:
