@@ -1,4 +1,4 @@
-"""What the binding cycle receives from the scheduling cycle."""
+"""Defines `Attempt`, the reserved pod that the scheduling cycle passes to the binding cycle."""
 
 from __future__ import annotations
 

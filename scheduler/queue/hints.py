@@ -58,7 +58,7 @@ Observer = Callable[[str, str, str, float], None]
 
 
 class Reach(enum.Enum):
-    """Which of the pods that the same plugins rejected an event may move."""
+    """The pods that an event may requeue, among those rejected by the same plugins."""
 
     NOBODY = enum.auto()
     USERS = enum.auto()

@@ -153,7 +153,7 @@ def _nodes_key(pod: PodInfo) -> bytes:
 
 
 def _evictions_read_fit_errors(tasks: Sequence[Task]) -> bool:
-    """Return whether allocate may reject a node for good that preempt or reclaim, on their own, would accept."""
+    """Return whether allocate may mark a node as unresolvable although preempt or reclaim would accept it."""
     bodies = {(task.role, task.pod.shape.body) for task in tasks}
     roles = [role for role, _ in bodies if role]
     specs = [body.pod.spec for _, body in bodies]

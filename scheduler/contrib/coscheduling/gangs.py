@@ -153,7 +153,7 @@ class Gangs:
                 self.reorder(key)
 
     def _drop_prospect(self, key: GroupKey) -> bool:
-        """Have the group checked anew. Return whether it was not allowed to preempt, and may be from now on."""
+        """Invalidate the group's preemption check. Return whether that discarded a refusal."""
         gang = self[key]
         prospect = gang.prospect
         if prospect is not None and prospect.stands:
