@@ -114,6 +114,7 @@ class SchedulerService:
             writer, pacer = self._writer(transport, fence, lambda uid: scheduler.unscheduled.get(uid))
             recording = Recording(self._settings, writer, self._metrics)
             scheduler = self._assemble(writer, recording, pacer, fence)
+            stack.push_async_callback(scheduler.close)  # before the sessions close, or their binds would reconnect
             informers = self._informers(transport)
             scheduler.paused = lambda: informers.stale_reason() is not None
             self._polls = start_polls(scheduler, transport.objects, self._supervisor)

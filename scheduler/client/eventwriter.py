@@ -140,6 +140,7 @@ class EventWriter:
         self._all_done.set()
         self._workers: set[asyncio.Task[None]] = set()
         self._closing = False
+        self._drained = False
         self.dropped = 0
 
     def create_event(self, event: Event) -> None:
@@ -164,6 +165,7 @@ class EventWriter:
         self._queue.open()
         with suppress(TimeoutError):
             await asyncio.wait_for(self._all_done.wait(), grace)
+        self._drained = True
         late = self._pending
         for _ in range(late):
             self._drop()
@@ -227,6 +229,9 @@ class EventWriter:
         """Send an event that holds `slot` without a task. Return False if it cannot be sent immediately."""
 
         def on_response(response: HttpResponse | None) -> None:
+            if self._drained:  # It has been counted as dropped, like the queued events.
+                slot.release()
+                return
             if response is None or response.status in (_UNAUTHORIZED, _TOO_MANY_REQUESTS):
                 self._start_worker(event, slot, patch=False)
                 return

@@ -1,4 +1,4 @@
-"""Starts tasks that nobody awaits."""
+"""Starts and ends tasks that nobody awaits."""
 
 from __future__ import annotations
 
@@ -12,14 +12,36 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 
-def start_task(work: Coroutine[Any, Any, None], tasks: set[asyncio.Task[None]], what: str = "task") -> None:
-    """Run `work` as a task that is in `tasks` until it ends. An exception is logged as a failed background `what`."""
-    task = asyncio.get_running_loop().create_task(work)
-    tasks.add(task)
+class Tasks(set[asyncio.Task[None]]):
+    """The running tasks of one kind. An exception of one is logged as a failed background `what`."""
 
-    def finished(task: asyncio.Task[None]) -> None:
-        tasks.discard(task)
+    def __init__(self, what: str = "task") -> None:
+        super().__init__()
+        self._what = what
+        self._closed = False
+
+    def start(self, work: Coroutine[Any, Any, None]) -> None:
+        """Run `work` as a task, or drop it after `close`."""
+        if self._closed:
+            work.close()
+            return
+        task = asyncio.get_running_loop().create_task(work)
+        self.add(task)
+        task.add_done_callback(self._finished)
+
+    async def wait(self) -> None:
+        """Wait for the tasks that are running now."""
+        if self:
+            await asyncio.wait(set(self))
+
+    async def close(self) -> None:
+        """Cancel the tasks, wait for them, and accept no more."""
+        self._closed = True
+        for task in self:
+            task.cancel()
+        await self.wait()
+
+    def _finished(self, task: asyncio.Task[None]) -> None:
+        self.discard(task)
         if not task.cancelled() and (exc := task.exception()) is not None:
-            log.error("A background %s failed", what, exc_info=exc)
-
-    task.add_done_callback(finished)
+            log.error("A background %s failed", self._what, exc_info=exc)

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Final
 from scheduler.client.supervise import stop_task
 from scheduler.concurrency.state_lock import StateLock
 from scheduler.concurrency.suspension import yield_after
-from scheduler.concurrency.tasks import start_task
+from scheduler.concurrency.tasks import Tasks
 from scheduler.cycle import outcome
 from scheduler.cycle.algorithm import Algorithm, Decision, FitError, NoNodesError
 from scheduler.cycle.batching import UnbatchedPods
@@ -122,8 +122,8 @@ class Scheduler:
             self._plugin_recorders[name].expect(profile)
         self._unbatched = {name: UnbatchedPods(metrics, name) for name in profiles} if batching else {}
         self._algorithm_duration = metrics.scheduling_algorithm_duration.labels()
-        self._tasks: set[asyncio.Task[None]] = set()
-        self._background_tasks: set[asyncio.Task[None]] = set()
+        self._tasks = Tasks()
+        self._background_tasks = Tasks()
         self._stopping = False
         self._running: asyncio.Task[None] | None = None
         self.paused: Callable[[], bool] = lambda: False
@@ -194,6 +194,11 @@ class Scheduler:
             await asyncio.wait(begun, timeout=None if deadline is None else max(deadline - clock(), 0.0))
         return self.binding + len(self._background_tasks)
 
+    async def close(self) -> None:
+        """Cancel the binding cycles and evictions that `settle` left, and start no more."""
+        await self._tasks.close()
+        await self._background_tasks.close()
+
     @property
     def extenders(self) -> Sequence[Extender]:
         """The extenders, which all profiles share."""
@@ -206,8 +211,7 @@ class Scheduler:
 
     async def evicted(self) -> None:
         """Wait for the evictions in flight."""
-        if self._background_tasks:
-            await asyncio.wait(set(self._background_tasks))
+        await self._background_tasks.wait()
 
     @property
     def evicting(self) -> int:
@@ -261,11 +265,11 @@ class Scheduler:
 
     def spawn(self, work: Coroutine[Any, Any, None]) -> None:
         """Start a background task, such as an eviction."""
-        start_task(work, self._background_tasks)
+        self._background_tasks.start(work)
 
     def spawn_binding(self, work: Coroutine[Any, Any, None]) -> None:
         """Start a task that counts as a binding cycle in flight."""
-        start_task(work, self._tasks)
+        self._tasks.start(work)
 
     def preempt_in_memory(self, uid: str, plugin: str) -> bool:
         """Preempt a pod in memory by rejecting it in Permit or PreBind. Return False if it is past those points."""

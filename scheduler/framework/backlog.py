@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import asyncio
 from typing import TYPE_CHECKING, Any, Final
 
 from msgspec.structs import replace
 
-from scheduler.concurrency.tasks import start_task
+from scheduler.concurrency.tasks import Tasks
 
 if TYPE_CHECKING:
     from collections.abc import Coroutine
@@ -24,28 +23,20 @@ class Backlog:
     """
 
     def __init__(self, handle: Handle) -> None:
-        self._tasks: set[asyncio.Task[None]] = set()
-        self._closed = False
+        self._tasks = Tasks("write")
         handle.shared[_SHARED] = self
 
     def spawn(self, work: Coroutine[Any, Any, None]) -> None:
         """Start a task, or drop the work after `close`."""
-        if self._closed:
-            work.close()
-            return
-        start_task(work, self._tasks, "write")
+        self._tasks.start(work)
 
     async def wait(self) -> None:
         """Wait for the tasks that are running now."""
-        if self._tasks:
-            await asyncio.wait(self._tasks)
+        await self._tasks.wait()
 
     async def close(self) -> None:
         """Cancel the tasks, and accept no more."""
-        self._closed = True
-        for task in self._tasks:
-            task.cancel()
-        await self.wait()
+        await self._tasks.close()
 
 
 def with_backlog(handle: Handle) -> Handle:

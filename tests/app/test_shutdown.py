@@ -22,8 +22,8 @@ from scheduler.volcano import kinds as volcano_kinds
 from tests.app.live import LEASE, LEASES, serve, settings
 from tests.app.test_service import free_lease, lease
 from tests.app.test_volcano import QUEUE
-from tests.builders import pod
-from tests.fakes.apiserver import bookmark, reply, stream
+from tests.builders import node, pod
+from tests.fakes.apiserver import bookmark, gated, reply, stream
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -241,3 +241,18 @@ async def test_a_write_in_flight_gets_its_response_before_its_task_is_cancelled(
     await asyncio.sleep(0)
     await shut_down(parts, parts, supervisor, leadership=parts, server=None, grace=20.0, fence=fence)
     assert "lease" in parts.order
+
+
+async def test_no_binding_cycle_outlives_the_service(server, kubeconfig, eventually) -> None:
+    """A cycle that is left would open new connections to learn the outcome of its bind."""
+    serve(server, nodes=[node("n").build()], pods=[pod("web").uid("web").scheduler("berth").build()])
+    never = asyncio.Event()
+    server.on("POST", kinds.PODS.path("default", "web", "binding"), gated(never, reply({}, 201)))
+    service = SchedulerService(settings(kubeconfig(server), grace=0.0))
+    task = asyncio.create_task(service.run())
+    await eventually(lambda: server.seen("POST"))
+    (cycle,) = [one for one in asyncio.all_tasks() if one.get_coro().__qualname__ == "BindingCycle.run"]
+    service.stop()
+    await task
+    never.set()
+    assert cycle.cancelled()

@@ -184,6 +184,20 @@ class TestWithoutATask:
         assert await events.drain(5)
         assert (len(server.requests), direct.begun, events.dropped) == (2, 1, 0)
 
+    @pytest.mark.parametrize("response", [OK, no_answer(), status(403, "Forbidden")], ids=["ok", "cut", "refused"])
+    async def test_a_response_after_the_drain_starts_no_write(self, server, direct, writer, eventually, response):
+        gate = asyncio.Event()
+        server.on("POST", EVENTS, gated(gate, response))
+        events = writer()
+        for number in range(10):
+            events.create_event(event(f"a.{number}"))
+        await eventually(lambda: len(server.requests) == 2)
+        assert not await events.drain(0)
+        gate.set()
+        await direct.responses()
+        assert not [task for task in asyncio.all_tasks() if task.get_coro().__qualname__ == "EventWriter._work"]
+        assert (direct.begun, len(server.requests), events.dropped) == (2, 2, 10)
+
     async def test_a_series_is_a_patch_all_the_same(self, server, direct, writer):
         server.on("PATCH", EVENTS + "/a.1", OK)
         events = writer()

@@ -23,6 +23,10 @@ class DirectSession(Session):
         task.add_done_callback(self._asking.discard)
         return True
 
+    async def responses(self):
+        """Wait until the callbacks of the requests in flight have run."""
+        await asyncio.gather(*self._asking)
+
     async def _ask(self, method, path, body, heard, within):
         try:
             answer = await self._pool.send(method, path, headers={"Content-Type": JSON}, body=body, within=within)
