@@ -1,10 +1,8 @@
-"""Sets up what only a live scheduler has: gauges that are read at scrape time, and the throttle."""
+"""Gauges that are read from the scheduler at scrape time."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
-
-from scheduler.metrics.instruments import Counter, Gauge, Spec
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -17,24 +15,12 @@ POD_POPPED: Final = "PodPopped"
 _BINDING: Final = "binding"
 _PRIORITIZING_EXTENDER: Final = "prioritizing_extender"
 
-EXPENSIVE_SECONDS: Final = Spec(
-    "berth_expensive_attempt_seconds_total",
-    "ALPHA",
-    "Seconds spent in scheduling attempts that were slow enough to count against their namespace.",
-)
-THROTTLED_PODS: Final = Spec(
-    "berth_throttled_pods",
-    "ALPHA",
-    "Number of active pods that wait for their turn because attempts in their namespace were slow.",
-)
-
 if TYPE_CHECKING:
     Values = Mapping[tuple[str, ...], float]
 
 
 def wire(scheduler: Scheduler) -> None:
-    """Enable the throttle, and register the gauges of the queue, cache, in-flight events and binding cycles."""
-    _enable_throttle(scheduler)
+    """Register the callbacks for the gauges of the queue, cache, in-flight events and binding cycles."""
     metrics, queue, state = scheduler.metrics, scheduler.queue, scheduler.state
 
     def pending_pods() -> Values:
@@ -70,11 +56,3 @@ def wire(scheduler: Scheduler) -> None:
         }
     )
     metrics.goroutines.read(goroutines)
-
-
-def _enable_throttle(scheduler: Scheduler) -> None:
-    """Simulations and shadows leave the throttle off, because its wall-clock times would change their results."""
-    metrics, queue = scheduler.metrics, scheduler.queue
-    queue.throttle.enabled = True
-    queue.throttle.on_charge = Counter(EXPENSIVE_SECONDS, metrics.registry_of(EXPENSIVE_SECONDS)).labels().inc
-    Gauge(THROTTLED_PODS, metrics.registry_of(THROTTLED_PODS)).read(lambda: {(): len(queue.throttled())})

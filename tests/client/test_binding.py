@@ -12,7 +12,7 @@ from scheduler.client.auth import Connection
 from scheduler.client.binding import Binder, BindSettings, binding_body
 from scheduler.client.errors import ApiError, BindConflictError, BindTimeoutError, PodGoneError
 from scheduler.client.transport.session import Session
-from tests.fakes.apiserver import no_answer, pod, reply, slow, status
+from tests.fakes.apiserver import after, no_answer, pod, reply, slow, status
 
 POD = "/api/v1/namespaces/ns/pods/a"
 BINDING = POD + "/binding"
@@ -22,9 +22,7 @@ OURS = reply(pod("a", 6, node="n1"))
 CONFLICT = status(
     409, "Conflict", 'Operation cannot be fulfilled on pods/binding "a": pod a is already assigned to node "n1"'
 )
-QUICK = BindSettings(request_timeout=0.3, backoff_base=0.001, backoff_cap=0.01)
-PATIENT = BindSettings(backoff_base=0.001, backoff_cap=0.01)
-"""For tests in which a pause of the machine must not turn a response into a timeout."""
+QUICK = BindSettings(backoff_base=0.001, backoff_cap=0.01)
 
 
 async def login_page(request):
@@ -36,20 +34,15 @@ LOST = {
     "302": reply({}, 302),
     "a login page": login_page,
     "connection cut": no_answer(),
-    "timeout": slow(0.6, DONE),
+    "timeout": after(QUICK.request_timeout + 1, slow(0.01, DONE)),
     "504": status(504, "Timeout"),
     "500": status(500, "InternalError"),
 }
 
 
 @pytest.fixture
-def settings():
-    return QUICK
-
-
-@pytest.fixture
-def bind(session, settings):
-    binder = Binder(session, settings)
+def bind(session):
+    binder = Binder(session, QUICK)
     return lambda: binder.bind("ns", "a", "uid-a", "n1")
 
 
@@ -125,7 +118,6 @@ async def test_our_own_earlier_bind_met_by_the_second_attempt_is_a_success(serve
     ],
     ids=["bound by another", "replaced", "deleted", "forbidden", "throttled", "invalid"],
 )
-@pytest.mark.parametrize("settings", [PATIENT], ids=["patient"])
 async def test_a_definite_refusal_is_taken_at_its_word(server, bind, answer, expected):
     server.on("POST", BINDING, answer)
     with pytest.raises(expected):
@@ -135,7 +127,7 @@ async def test_a_definite_refusal_is_taken_at_its_word(server, bind, answer, exp
 
 async def test_a_pod_seen_unbound_to_the_end_is_given_up(server, bind):
     server.on("POST", BINDING, no_answer())
-    server.on("GET", POD, UNBOUND)
+    server.on("GET", POD, *[UNBOUND] * 3, after(QUICK.request_timeout / 3, UNBOUND))
     with pytest.raises(BindTimeoutError, match="pod ns/a is not bound after 4 attempts"):
         await bind()
     assert sent(server)[:8] == ["POST", "GET"] * 4
@@ -205,6 +197,5 @@ async def test_a_bind_that_lands_after_its_retries_have_failed_is_a_success(serv
     """Failing would free room that the pod then takes."""
     server.on("POST", BINDING, *([] if lost else [status(504)]), status(retry))
     server.on("GET", POD, *[UNBOUND] * 8, OURS)
-    binder = Binder(session, BindSettings(backoff_base=0.001, backoff_cap=0.01))
-    await binder.bind("ns", "a", "uid-a", "n1", lost=lost)
+    await Binder(session, QUICK).bind("ns", "a", "uid-a", "n1", lost=lost)
     assert len(server.seen("GET")) == 9

@@ -22,7 +22,7 @@ from scheduler.client.interface import Event
 from scheduler.client.limiter import RateLimiter
 from scheduler.client.transport.dialer import Dialer
 from scheduler.client.transport.session import Session
-from tests.fakes.apiserver import no_answer, pod, reply, status
+from tests.fakes.apiserver import after, no_answer, pod, reply, status
 from tests.fakes.h2server import Http2Server
 
 POD = "/api/v1/namespaces/ns/pods/a"
@@ -164,7 +164,7 @@ class Room:
 
     def __init__(self, session, **settings):
         self.obstacles = {}
-        self.writer = Dispatcher(session, settings=WriteSettings(bind=BindSettings(request_timeout=0.3), **settings))
+        self.writer = Dispatcher(session, settings=WriteSettings(**settings))
         self.writer.bind_obstacle = lambda uid: self.obstacles.get(uid, "")
 
     def gone_after(self, step):
@@ -212,7 +212,7 @@ class TestAnObstacleStopsABind:
     async def test_before_a_retry(self, server, fenced, response):
         room = Room(fenced)
         server.on("POST", POD + "/binding", room.gone_after(response))
-        server.on("GET", POD, reply(pod("a", 1)))
+        server.on("GET", POD, after(BindSettings().request_timeout / 3, reply(pod("a", 1))))
         await room.bind_is_aborted()
         assert len(server.seen("POST")) == 1
 

@@ -125,6 +125,18 @@ def slow(seconds: float, then: Answer) -> Answer:
     return answer
 
 
+def after(seconds: float, then: Answer) -> Answer:
+    """Advance the event loop's clock, then answer. A short real timeout would also expire when the machine pauses."""
+
+    async def answer(request: web.Request) -> web.StreamResponse:
+        loop = asyncio.get_running_loop()
+        clock = loop.time
+        loop.time = lambda: clock() + seconds
+        return await then(request)
+
+    return answer
+
+
 def gated(gate: asyncio.Event, then: Answer) -> Answer:
     """Answer when ``gate`` is set."""
 
