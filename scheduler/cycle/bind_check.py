@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-import logging
 import time
 from typing import TYPE_CHECKING, Final
 
 from scheduler.cycle.in_flight_binds import InFlightBinds
 from scheduler.cycle.outcome import UNSCHEDULABLE, Failure
-from scheduler.cycle.recheck import lost_devices, planned_devices, recheck
+from scheduler.cycle.recheck import lost_devices, lost_node, planned_devices
 from scheduler.framework.trace import YIELD
 
 if TYPE_CHECKING:
@@ -20,8 +19,6 @@ if TYPE_CHECKING:
     from scheduler.cycle.in_flight_binds import Bind, Unit
     from scheduler.cycle.rivals.yielding import Yielding
     from scheduler.metrics.scheduler_metrics import SchedulerMetrics
-
-log = logging.getLogger(__name__)
 
 _POSTPONED: Final = "the bind is postponed until its node has been checked again"
 _STOPPING: Final = "the scheduler is stopping"
@@ -124,12 +121,7 @@ class BindCheck:
             attempt = bind.attempt
             neighbors = self.binds.on_node(attempt.node)
             leaving = [b.uid for b in neighbors if b is not bind and not b.sent and (b.loss or b.unit.failure)]
-            try:
-                reason = recheck(attempt.profile, attempt.cycle, before_bind=True, without=leaving)
-            except Exception as exc:
-                log.exception("Rechecking the node of pod %s failed", attempt.placed.key)
-                reason = f"{type(exc).__name__}: {exc}"
-            self._lose(bind, reason)
+            self._lose(bind, lost_node(attempt.profile, attempt.cycle, before_bind=True, without=leaving))
 
     def _check_devices(self, bind: Bind) -> None:
         if not bind.loss:

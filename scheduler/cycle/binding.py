@@ -20,7 +20,7 @@ from scheduler.cycle.binding_progress import PreBinding, Progress
 from scheduler.cycle.binding_steps import bind_with_extenders, wait_on_permit
 from scheduler.cycle.cluster_events import ASSIGNED_POD_DELETE
 from scheduler.cycle.deferred import DeferredBatch
-from scheduler.cycle.recheck import recheck
+from scheduler.cycle.recheck import lost_node
 from scheduler.framework.runtime.binding import (
     PreFlight,
     begin_bind,
@@ -134,12 +134,7 @@ class BindingCycle:
 
     def confirm(self, attempt: Attempt) -> bool:
         """Return whether the pod still fits on its node. If not, roll the attempt back and requeue the pod."""
-        try:
-            reason = recheck(attempt.profile, attempt.cycle)
-        except Exception as exc:
-            log.exception("Rechecking the node of pod %s failed", attempt.placed.key)
-            reason = f"{type(exc).__name__}: {exc}"
-        if reason:
+        if reason := lost_node(attempt.profile, attempt.cycle):
             self.stop_waiting(attempt)
             self.undo(attempt, outcome.error(f'node "{attempt.node}" changed during the attempt: {reason}'))
         return not reason

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 from typing import TYPE_CHECKING, cast
 
 import numpy as np
@@ -21,6 +22,8 @@ if TYPE_CHECKING:
     from scheduler.framework.interface import FilterPlugin
     from scheduler.framework.runtime.profile import Profile
     from scheduler.plugins.dynamic_resources import DynamicResources
+
+log = logging.getLogger(__name__)
 
 
 def recheck(profile: Profile, decided: Cycle, *, before_bind: bool = False, without: Iterable[str] = ()) -> str:
@@ -47,6 +50,15 @@ def recheck(profile: Profile, decided: Cycle, *, before_bind: bool = False, with
             if _is_rechecked(plugin) and (status := _rejection(plugin, cycle, node)) is not None:
                 return status.message
     return ""
+
+
+def lost_node(profile: Profile, decided: Cycle, *, before_bind: bool = False, without: Iterable[str] = ()) -> str:
+    """Return the result of `recheck`. If a plugin raises, the node counts as lost."""
+    try:
+        return recheck(profile, decided, before_bind=before_bind, without=without)
+    except Exception as exc:
+        log.exception("Rechecking the node of pod %s failed", decided.pod.key)
+        return f"{type(exc).__name__}: {exc}"
 
 
 def planned_devices(profile: Profile, decided: Cycle) -> Mapping[str, AllocationResult]:

@@ -69,6 +69,22 @@ async def test_a_pod_that_lost_its_node_returns_to_the_queue(hold, change, reaso
     assert not rig.scheduler.binding_cycle.check.binds.by_uid
 
 
+async def test_a_filter_that_raises_during_the_check_stops_the_bind(monkeypatch, caplog):
+    def fail(*_):
+        raise OSError("broken")
+
+    rig = Rig()
+    release = queue_binds(rig)
+    rig.put(NODE, POD)
+    await attempt(rig)
+    monkeypatch.setattr(type(rig.scheduler.profiles[PROFILE].plugins["NodePorts"]), "filter", fail)
+    rig.put(NODE.label(rack="1"))
+    release.set()
+    await rig.scheduler.settle()
+    assert (rig.node_of("p"), rig.notes()) == ("", ['node "n" changed before the bind: OSError: broken'])
+    assert "Rechecking the node of pod default/p failed" in caplog.messages
+
+
 async def test_the_room_is_lost_to_a_resize():
     rig = Rig()
     release = queue_binds(rig)
@@ -101,7 +117,7 @@ async def test_only_the_pods_that_no_longer_fit_are_rejected():
 )
 async def test_only_a_node_that_changed_is_filtered_again(monkeypatch, changes, checks):
     calls = []
-    monkeypatch.setattr(bind_check, "recheck", lambda *args, **_: calls.append(args) or "")
+    monkeypatch.setattr(bind_check, "lost_node", lambda *args, **_: calls.append(args) or "")
     rig = Rig()
     release = queue_binds(rig)
     rig.put(NODE, THEIRS, POD)
