@@ -57,10 +57,11 @@ class Recovery:
         return {*self.gangs, *(task.job for task in pending if task.pod.nominated_node_name)}
 
     @contextmanager
-    def without_new_work(self) -> Iterator[None]:
-        """Hide the pending tasks of other jobs, whose demand would reduce the share that the gangs started with."""
-        with self._cache.only(self.contenders()):
-            yield
+    def without_new_work(self) -> Iterator[set[str]]:
+        """Yield the contenders, and hide the pending tasks of other jobs, whose demand would reduce their share."""
+        contenders = self.contenders()
+        with self._cache.only(contenders):
+            yield contenders
 
     def _is_incomplete(self, job: Job) -> bool:
         if any(task.pod.preempted for task in job.with_status(TaskStatus.RELEASING)):

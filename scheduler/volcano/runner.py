@@ -216,8 +216,7 @@ class VolcanoRunner:
         """Run a session for the partly bound gangs alone, so that Volcano's order cannot put new work first."""
         if not self._recovery.gangs:
             return SessionResult()
-        contenders = self._recovery.contenders()
-        with self._recovery.without_new_work():
+        with self._recovery.without_new_work() as contenders:
             result = self._search(lambda job: job.key in contenders, 0)
         if (plan := result.plan) is not None:  # Evictions need the true shares, so they are left to the full session.
             binding = [commit for commit in plan.commits if commit.of(OperationKind.ALLOCATE)]
