@@ -1,4 +1,4 @@
-"""Sets up what a scheduler needs to share nodes with other schedulers in a real cluster."""
+"""Sets up what a scheduler needs in a real cluster, which it shares with other schedulers and between tenants."""
 
 from __future__ import annotations
 
@@ -21,3 +21,11 @@ def share_nodes(scheduler: Scheduler, handlers: EventHandlers, pods: Informer[Po
         own = scheduler.recorders.keys()  # Each profile has one, and so has Volcano's.
         yielding = Yielding(scheduler.state, own, yield_timeout, listed=lambda: pods.has_synced)
         scheduler.binding_cycle.check.yielding = yielding
+
+
+def isolate_tenants(scheduler: Scheduler) -> None:
+    """Enable the throttle. Simulations and shadows leave it off, because wall-clock times would change results."""
+    metrics, queue = scheduler.metrics, scheduler.queue
+    queue.throttle.enabled = True
+    queue.throttle.on_charge = metrics.expensive_seconds.labels().inc
+    metrics.throttled_pods.read(lambda: {(): len(queue.throttled())})

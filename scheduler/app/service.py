@@ -13,7 +13,7 @@ from scheduler.app.debugger import debugger_of
 from scheduler.app.explain_backend import LiveDecisions
 from scheduler.app.fence import FencedDispatcher
 from scheduler.app.leadership import Leadership
-from scheduler.app.neighbors import share_nodes
+from scheduler.app.neighbors import isolate_tenants, share_nodes
 from scheduler.app.operators import Operators
 from scheduler.app.pacing import Pacer
 from scheduler.app.periodic import freeze_heap, start_periodic_tasks
@@ -217,6 +217,7 @@ class SchedulerService:
             **volcano,
         )
         wire(scheduler)
+        isolate_tenants(scheduler)
         scheduler.on_tried = pacer.tried
         scheduler.bind_clears_nomination = lambda: self._version.current.clears_nomination_on_bind
         for extender in scheduler.extenders:

@@ -71,3 +71,13 @@ NODE_OVERCOMMITS = Spec(
     "ALPHA",
     "Number of binds seen, by any scheduler, that exceeded the resources or ports of a node with one of Berth's pods.",
 )
+EXPENSIVE_SECONDS = Spec(
+    "berth_expensive_attempt_seconds_total",
+    "ALPHA",
+    "Seconds spent in scheduling attempts that were slow enough to count against their namespace.",
+)
+THROTTLED_PODS = Spec(
+    "berth_throttled_pods",
+    "ALPHA",
+    "Number of active pods that wait for their turn because attempts in their namespace were slow.",
+)

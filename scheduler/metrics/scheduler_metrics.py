@@ -208,6 +208,8 @@ class SchedulerMetrics:
         self.node_overcommits = self._counter(reliability_specs.NODE_OVERCOMMITS)
         self.device_conflicts = self._counter(reliability_specs.DEVICE_CONFLICTS)
         self.preemption_backoffs = self._counter(reliability_specs.PREEMPTION_BACKOFFS)
+        self.expensive_seconds = self._counter(reliability_specs.EXPENSIVE_SECONDS)
+        self.throttled_pods = self._gauge(reliability_specs.THROTTLED_PODS)
 
     def _counter(self, spec: Spec, *, gate: str = "") -> Counter:
         return Counter(spec, self.registry_of(spec, gate))

@@ -71,14 +71,14 @@ class ActiveQueue(PodHeap):
     def pop(self) -> QueuedPod | None:
         """Remove and return the first entry that the throttle admits, or None.
 
-        Costly accounts take turns. Unless they must yield, a pod in its turn keeps its place among the other pods.
+        Costly accounts take turns. Unless they are demoted, a pod in its turn keeps its place among the other pods.
         """
         throttle = self._throttle
         if not throttle.costly:
             return super().pop()
         while (first := self.peek()) is not None and self._set_aside(first):
             super().pop()
-        if not throttle.resting and (first is None or not throttle.yielding):
+        if not throttle.resting and (first is None or not throttle.demoted):
             for account in throttle.costly:
                 entry = self.throttled[account].peek() if account in self.throttled else None
                 if entry is not None and (first is None or not self._key(first) < self._key(entry)):

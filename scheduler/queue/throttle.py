@@ -47,8 +47,8 @@ class Throttle:
     """Decides when costly accounts get an attempt. It does nothing until `enabled` is set.
 
     An account is costly once its expensive attempts exceed a third of the time by more than `GRACE`. After an
-    expensive attempt of any costly account, all of them *yield* to other pods for twice its length. For twice the part
-    beyond `GRACE` they also *rest*: they get no attempt even if no other pod is ready, because one may arrive.
+    expensive attempt of any costly account, all of them are *demoted* below other pods for twice its length. For twice
+    the part beyond `GRACE` they also *rest*: they get no attempt even if no other pod is ready, because one may arrive.
     """
 
     def __init__(self, clock: Callable[[], float] = time.monotonic) -> None:
@@ -61,12 +61,12 @@ class Throttle:
         self._allowance = Allowance()
         self._paid_at: dict[Account, float] = {}
         self._started = 0.0
-        self._yield_until = self._rest_until = self._sessions_from = self._others_seen = -math.inf
+        self._demoted_until = self._rest_until = self._sessions_from = self._others_seen = -math.inf
 
     @property
-    def yielding(self) -> bool:
+    def demoted(self) -> bool:
         """Whether costly accounts must let all other ready pods go first."""
-        return self.clock() < self._yield_until
+        return self.clock() < self._demoted_until
 
     @property
     def resting(self) -> bool:
@@ -139,7 +139,7 @@ class Throttle:
                 return
             log.info("Throttling namespace %s: the attempt of pod %s took %.2fs", pod.namespace, pod.key, seconds)
         self.costly[account] = now
-        self._yield_until = max(self._yield_until, now + min(REST_FACTOR * seconds, LONGEST_REST))
+        self._demoted_until = max(self._demoted_until, now + min(REST_FACTOR * seconds, LONGEST_REST))
         if (rest := REST_FACTOR * (seconds - GRACE)) > 0:
             self._rest_until = min(max(self._rest_until, now) + rest, now + LONGEST_REST)
             self._sessions_from = now + min(rest / 2, _SESSION_DELAY)

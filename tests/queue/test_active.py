@@ -4,6 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from scheduler.app.neighbors import isolate_tenants
 from scheduler.cycle.gauges import wire
 from scheduler.explain.journey import history
 from scheduler.explain.pending import pending_view
@@ -55,6 +56,7 @@ def test_no_pod_is_lost_or_popped_twice(steps):
 def slow_down(rig):
     """Enable the throttle as `berth run` does, and make the attempts of pods named "slow..." take 10 s."""
     wire(rig.scheduler)
+    isolate_tenants(rig.scheduler)
     rig.queue.throttle.clock = rig.clock
     decide = rig.scheduler.algorithm.decide
 
