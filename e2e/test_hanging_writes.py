@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import socket
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING
 
@@ -11,7 +12,7 @@ import pytest
 
 from e2e import chart
 from e2e.berth import Berth, pod
-from e2e.controlplane import ApiError, ControlPlane, Options, wait_until
+from e2e.controlplane import ControlPlane, Options, wait_until
 from e2e.test_failover import bound, wait_bound
 from e2e.test_late_writes import binding, held_binds
 
@@ -19,6 +20,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
 SMALL = ("--max-requests-inflight=100", "--max-mutating-requests-inflight=50")
+PROBE = "/api/v1/namespaces/default/pods/probe/binding"
 
 
 @pytest.mark.usefixtures("rights", "nodes")
@@ -41,16 +43,15 @@ def silent_webhook(cluster: ControlPlane) -> Iterator[None]:
     """Make all binds wait for a webhook that accepts connections and never answers."""
 
     def probe() -> bool:
-        with suppress(ApiError):
-            path = "/api/v1/namespaces/default/pods/probe/binding?timeout=1s"
-            cluster.api.request("POST", path, binding("probe", "n"))
-        with suppress(BlockingIOError):
-            silent.accept()[0].close()
-            return True
-        return False
+        """Send a bind, and hang up on its webhook call. A server-side timeout could abort the bind's connection."""
+        bind = pool.submit(cluster.api.request, "POST", PROBE, binding("probe", "n"))
+        while not bind.done():
+            with suppress(TimeoutError):
+                silent.accept()[0].close()
+        return 'failed calling webhook "silent.example.com"' in str(bind.exception())
 
-    with socket.create_server(("127.0.0.1", 0), backlog=1024) as silent:
-        silent.setblocking(False)
+    with socket.create_server(("127.0.0.1", 0), backlog=1024) as silent, ThreadPoolExecutor(1) as pool:
+        silent.settimeout(0.05)
         authority = base64.b64encode(cluster.ca_path.read_bytes()).decode()
         webhook = {
             "name": "silent.example.com",

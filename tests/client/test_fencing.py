@@ -192,9 +192,9 @@ class TestAnObstacleStopsABind:
         assert (server.requests, http2[0].requests) == ([], 0)
 
     async def test_that_waited_for_the_rate_limiter(self, server):
-        async with Session(server.connection, qps=20, burst=1) as session:
+        async with Session(server.connection, qps=0.1, burst=1) as session:
             room = Room(session)
-            server.on("GET", POD, room.gone_after(reply({})))
+            server.on("GET", POD, room.gone_after(after(10, reply({}))))
             await asyncio.gather(session.request("GET", POD), room.bind_is_aborted())
         assert server.seen("POST") == []
 
