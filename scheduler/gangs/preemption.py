@@ -49,7 +49,7 @@ if TYPE_CHECKING:
 _TYPE: Final = "podgroup"
 _NOT_ALONE: Final = "a member does not preempt on its own; see the condition of its PodGroup."
 _SLOW: Final = 0.25
-"""Seconds from which a fruitless search is not repeated in every attempt."""
+"""Seconds from which a fruitless search is not repeated in every attempt. A simulation's clock never gets there."""
 _PAUSE: Final = 4.0
 """Slow fruitless searches together take at most one part in this many of the scheduler's time."""
 _HELD: Final = unresolvable("waiting for the preemption for this pod group to be finished")
@@ -171,7 +171,7 @@ class GroupPreemption(DefaultPreemption, PodGroupPostFilterPlugin):
         seconds = time.perf_counter() - start
         code = found.code if isinstance(found, Status) else Code.SUCCESS
         self._group_metrics.evaluation_duration.labels(_TYPE, str(code)).observe(seconds)
-        if isinstance(found, Status) and found.rejected and seconds >= _SLOW:
+        if isinstance(found, Status) and found.rejected and self._clock() - now >= _SLOW:
             self._fruitless[key] = self._clock() + _PAUSE * seconds * (len(self._fruitless) + 1), found
         return found
 

@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+import itertools
+import time
+from types import SimpleNamespace
+
 import pytest
 
 from scheduler.client.memory import MemoryWriter
@@ -68,6 +72,19 @@ async def test_a_slow_fruitless_search_is_paused_until_the_group_changes(monkeyp
     rig.group("train", 1, priority=9)
     await rig.retry()
     assert "x" not in rig.bound()
+
+
+async def test_a_search_is_never_slow_on_a_virtual_clock(monkeypatch):
+    """Otherwise the result of a simulation would depend on the speed of the machine."""
+    slow_machine = SimpleNamespace(time=time.time, perf_counter=itertools.count(step=100).__next__)
+    monkeypatch.setattr(preemption, "time", slow_machine)
+    rig = GangRig()
+    rig.group("train", 2, priority=9)
+    rig.put(machine("a"), plain("x").on("a"), *members("train", 2, 9))
+    await rig.run()
+    rig.put(machine("b"), plain("y").on("b"))
+    await rig.retry()
+    assert not {"x", "y"} & set(rig.bound())
 
 
 async def test_a_gang_with_policy_never_evicts_nothing():

@@ -18,7 +18,10 @@ if TYPE_CHECKING:
 _LIFETIME: Final = 10.0
 """Seconds for which the other members may use the result of a search."""
 _SLOW: Final = 0.25
-"""Seconds from which a search that refused the group is not repeated in the next round."""
+"""Seconds from which a search that refused the group is not repeated in the next round.
+
+They are read from the handle's clock, so that the result of a simulation does not depend on the machine's speed.
+"""
 _PAUSE: Final = 10.0
 """Such a result stands for this many times the duration of the search."""
 
@@ -35,11 +38,11 @@ class Prospects:
         if cycle.recorder is None:  # Explanations also get here, with hypothetical states.
             return self._search(cycle, key, gang, quorum)
         if known is None or not (known.stands or (uid not in known.used_by and self._handle.clock() < known.until)):
-            start = perf_counter()
+            start, before = perf_counter(), self._handle.clock()
             reason = self._search(cycle, key, gang, quorum)
-            seconds = perf_counter() - start
-            known = gang.prospect = Prospect(reason, self._handle.clock() + _LIFETIME)
-            if reason and seconds >= _SLOW:
+            seconds, now = perf_counter() - start, self._handle.clock()
+            known = gang.prospect = Prospect(reason, now + _LIFETIME)
+            if reason and now - before >= _SLOW:
                 known.stands = True
                 self._handle.spawn(set_timer(_PAUSE * seconds, partial(self._expire, gang, known)))
         known.asked_again |= uid in known.used_by

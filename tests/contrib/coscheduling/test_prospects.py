@@ -1,6 +1,7 @@
 """A member preempts only if its group could then reach its quorum."""
 
 import asyncio
+import itertools
 
 import pytest
 
@@ -150,14 +151,30 @@ async def test_the_members_share_one_search(start, searches):
 
 @pytest.mark.looptime
 async def test_a_slow_search_is_repeated_only_after_a_pause(start, searches, monkeypatch):
-    ticks = iter(range(1000))
-    monkeypatch.setattr(prospects, "perf_counter", lambda: next(ticks))
     rig = start(*full(1), group("g", 2), *gang(1, 1))
+    search = prospects.most_placeable
+
+    def slowly(*args):
+        rig.now += 1
+        return search(*args)
+
+    monkeypatch.setattr(prospects, "most_placeable", slowly)
+    monkeypatch.setattr(prospects, "perf_counter", lambda: rig.now)
     await rig.step(2)
     rig.put(*full(1, prefix="m"))
     rig.scheduler.queue.activate([("default", "g-0"), ("default", "g-1")])
     await rig.step(2)
     assert (len(rig.tried), len(searches)) == (4, 1)
     await asyncio.sleep(11)
+    await schedule(rig)
+    assert rig.bound == ["g-0", "g-1"]
+
+
+async def test_a_search_is_never_slow_on_a_virtual_clock(start, monkeypatch):
+    """Otherwise the result of a simulation would depend on the speed of the machine."""
+    monkeypatch.setattr(prospects, "perf_counter", itertools.count().__next__)
+    rig = start(*full(1), group("g", 2), *gang(1, 1))
+    await schedule(rig)
+    rig.put(*full(1, prefix="m"))
     await schedule(rig)
     assert rig.bound == ["g-0", "g-1"]
