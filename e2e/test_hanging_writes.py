@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
 SMALL = ("--max-requests-inflight=100", "--max-mutating-requests-inflight=50")
+WORKLOAD_LOW = "/apis/flowcontrol.apiserver.k8s.io/v1/prioritylevelconfigurations/workload-low"
 PROBE = "/api/v1/namespaces/default/pods/probe/binding"
 
 
@@ -66,11 +67,21 @@ def silent_webhook(cluster: ControlPlane) -> Iterator[None]:
         yield
 
 
+def pin_seats(cluster: ControlPlane) -> None:
+    """Give service accounts a small, fixed number of seats. Otherwise they borrow more at the next 10 s adjustment."""
+    limited = {"nominalConcurrencyShares": 15, "lendablePercent": 0, "borrowingLimitPercent": 0}
+    metadata = {"annotations": {"apf.kubernetes.io/autoupdate-spec": "false"}}
+    cluster.api.patch(WORKLOAD_LOW, {"metadata": metadata, "spec": {"limited": limited}})
+    series = 'apiserver_flowcontrol_upper_limit_seats{priority_level="workload-low"} 15\n'
+    wait_until("the seats are pinned", lambda: series in cluster.api.raw("GET", "/metrics").decode())
+
+
 def test_the_lease_is_kept_outside_kube_system_without_a_flow_schema(helm: chart.Helm) -> None:
     """The binds of 30 namespaces take all seats of a small API server."""
     objects, renewals = helm.render("--set", "flowSchema.enabled=false", namespace="scheduling"), set()
     with ControlPlane(Options(apiserver_arguments=SMALL)) as cluster, silent_webhook(cluster):
         api = cluster.api
+        pin_seats(cluster)
         cluster.add_nodes(4)
         cluster.create_namespace("scheduling")
         for one in objects:
@@ -91,6 +102,6 @@ def test_the_lease_is_kept_outside_kube_system_without_a_flow_schema(helm: chart
             cluster, "--self-check=false", config=chart.configuration(objects), kubeconfig=kubeconfig
         ) as running:
             wait_until("it leads", lambda: "Scheduling pods of" in running.log)
+            wait_until("a renewal is starved", lambda: "stalled writes" in running.log)
             wait_until("the lease is renewed twice", renewed_twice, interval=0.2)
             running.kill()
-            assert "stalled writes" in running.log

@@ -60,6 +60,9 @@ class LeaseSession(Session):
 
     Without a FlowSchema, renewals share the API server's seats with this process's writes. Writes that hang in an
     admission webhook can take them all until the lease is lost. A cancelled write is treated like a lost response.
+
+    Any other write could take a freed seat before the renewal does, and hang too. So the younger writes are cancelled
+    with the stalled ones, and new ones wait until the renewal is served.
     """
 
     def __init__(
@@ -97,10 +100,15 @@ class LeaseSession(Session):
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
+        for other in self._others:
+            other.resume_writes()
 
     def _cancel_writes(self) -> None:
         self._start_timer(_NEXT_CANCEL)
         if count := sum(other.cancel_writes(_NEXT_CANCEL * self._renew_deadline) for other in self._others):
+            for other in self._others:
+                other.pause_writes()
+                other.cancel_writes(0.0)
             log.warning(
                 "Cancelled %d stalled writes, because the renewal of the lease may be waiting behind them. "
                 "Check admission webhooks, and that the chart's FlowSchemas are installed.",

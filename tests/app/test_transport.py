@@ -16,7 +16,7 @@ from scheduler.client.transport.session import Session
 from scheduler.metrics.component import ComponentMetrics
 from scheduler.metrics.exposition import render
 from tests.app.live import settings
-from tests.fakes.apiserver import gated, reply, status
+from tests.fakes.apiserver import after, gated, reply, status
 
 
 @pytest.fixture
@@ -59,6 +59,36 @@ async def test_a_renewal_that_waits_cancels_stalled_writes_but_no_reads(server, 
         await objects.request("POST", "/write", body=b"{}")
     seat.set()
     assert await others == [b"{}", b"{}"]
+
+
+async def test_no_other_write_gets_the_freed_seats_before_the_renewal(server, eventually):
+    seat = asyncio.Event()
+    server.on("POST", "/write", gated(asyncio.Event(), reply({})))
+    server.on("POST", "/retry", reply({}))
+    server.on("PUT", "/lease", gated(seat, reply({})))
+    server.on("GET", "/later", after(25, reply({})), after(10, reply({})))  # The renewal counts as starved after 30 s.
+    server.on("GET", "/now", reply({}))
+    async with (
+        Session(server.connection, fence=WriteFence(lambda: 600.0)) as objects,
+        LeaseSession(server.connection, others=[objects], renew_deadline=100) as lease,
+    ):
+
+        def write(path):
+            return asyncio.create_task(objects.request("POST", path, body=b"{}", within=600))
+
+        renewal, stalled = asyncio.create_task(lease.request("PUT", "/lease", body=b"{}", within=600)), write("/write")
+        await eventually(lambda: len(server.requests) == 2)
+        await objects.request("GET", "/later")
+        young = write("/write")
+        await eventually(lambda: len(server.seen("POST")) == 2)
+        await objects.request("GET", "/later")
+        await objects.request("GET", "/now")
+        assert ["cancelled" in str(one.exception()) for one in (stalled, young)] == [True, True]
+        retry = write("/retry")
+        await objects.request("GET", "/now")
+        assert not server.seen("POST", "/retry")
+        seat.set()
+        assert await asyncio.gather(renewal, retry) == [b"{}", b"{}"]
 
 
 @pytest.mark.parametrize(

@@ -159,6 +159,17 @@ async def test_a_write_with_an_unknown_outcome_may_still_land(server, fenced, le
     assert await lease.fence.wait_until_quiet(0) is quiet
 
 
+async def test_a_write_without_a_task_is_declined_during_a_pause(http2):
+    (server, session), responses = http2, asyncio.Queue()
+    await session.request("GET", POD)
+    session.pause_writes()
+    assert not session.begin("POST", POD, body=b"{}", heard=responses.put_nowait)
+    session.resume_writes()
+    assert session.begin("POST", POD, body=b"{}", heard=responses.put_nowait)
+    assert await responses.get() is not None
+    assert server.requests == 2
+
+
 class Room:
     """A dispatcher, and the obstacles that the test puts in the way of its binds."""
 

@@ -102,6 +102,8 @@ class Session:
         self._rng = rng or random.Random()
         self._host = URL(connection.base_url).authority
         self._pool: ConnectionPool | None = None
+        self._writable = asyncio.Event()
+        self._writable.set()
 
     async def __aenter__(self) -> Self:
         """Open the pool. No connection is made before the first request."""
@@ -133,6 +135,14 @@ class Session:
         """
         return self._open_pool().cancel_writes(asyncio.get_running_loop().time() - older_than)
 
+    def pause_writes(self) -> None:
+        """Make fenced writes wait for `resume_writes`. Reads and watches continue."""
+        self._writable.clear()
+
+    def resume_writes(self) -> None:
+        """Send the writes that have waited since `pause_writes`."""
+        self._writable.set()
+
     async def request(
         self,
         method: str,
@@ -163,6 +173,8 @@ class Session:
             if fence is not None:
                 fence.check()
             await self._throttle(method, path)
+            while fence is not None and not self._writable.is_set():
+                await self._writable.wait()
             response = await self._authorized(method, path, send)
             if response.status < _MIN_ERROR_STATUS:
                 return response.body
@@ -185,12 +197,14 @@ class Session:
     ) -> bool:
         """Send a JSON request without a task or retries, at half the cost of ``request``.
 
-        Returns False if the fence is closed, or if the request would have to wait for the rate limit, a connection or
-        credentials. Otherwise ``heard`` is called later with the response, whatever its status, or with None if the
-        outcome is unknown or ``obstacle`` stopped the request. It must not raise.
+        Returns False if the fence is closed, or if the request would have to wait for the rate limit, a connection,
+        credentials or `resume_writes`. Otherwise ``heard`` is called later with the response, whatever its status, or
+        with None if the outcome is unknown or ``obstacle`` stopped the request. It must not raise.
         """
         pool, credentials, fence = self._pool, self._known_credentials(), self._fence_for(obstacle)
-        if pool is None or credentials is None or (fence is not None and not fence.is_open):
+        if pool is None or credentials is None:
+            return False
+        if fence is not None and not (fence.is_open and self._writable.is_set()):
             return False
         clock = asyncio.get_running_loop().time
         started = clock()
