@@ -22,20 +22,21 @@ if TYPE_CHECKING:
     from scheduler.framework.runtime.profile import Profile
 
 SAMPLING: Final = "percentageOfNodesToScore"
-"""Stands among plugins for sampling, where that left the chosen node out."""
+"""The name that is reported in place of a plugin when node sampling skipped the chosen node."""
 
-_SHOWN: Final = 5
-"""How many of the best nodes an agreement names."""
+_MAX_BEST_NODES: Final = 5
+"""The maximum number of top-scoring nodes that an `Agreement` names."""
 
 
 class Verdict(enum.StrEnum):
-    """How the decision stands to the choice.
+    """How a decision compares with the other scheduler's choice.
 
-    - Same: the chosen node is among the best, or no node fits for either.
-    - Elsewhere: the chosen node fits, but others have more points.
-    - Refused: the chosen node does not fit, others do.
-    - NotLookedAt: the chosen node was not looked at, as the search ended before.
-    - Unplaced: a node was chosen, but none fits. Placed: none was chosen, but some fit.
+    - Same: the chosen node is among the best, or neither found a feasible node.
+    - Elsewhere: the chosen node is feasible, but other nodes score higher.
+    - Refused: the chosen node is infeasible, but other nodes are feasible.
+    - NotLookedAt: the chosen node was not evaluated, because the search ended first or the node is unknown.
+    - Unplaced: the other scheduler chose a node, but no node is feasible.
+    - Placed: the other scheduler chose no node, but some are feasible.
     """
 
     SAME = "Same"
@@ -68,12 +69,12 @@ class Agreement(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, r
 
     @property
     def agrees(self) -> bool:
-        """Whether there is no difference."""
+        """Whether the two decisions agree."""
         return self.verdict is Verdict.SAME
 
     def __str__(self) -> str:
-        """The difference in a sentence."""
-        best = _listed(self.best, self.ties)
+        """Describe the comparison in one sentence."""
+        best = _format_names(self.best, self.ties)
         behind = ", ".join(self.behind)
         if self.verdict is Verdict.ELSEWHERE:
             listed = ", ".join(f"{plugin} {points:+d}" for plugin, points in self.points.items())
@@ -108,14 +109,14 @@ def agreement(
     if row is not None and bool(np.any(decision.best == row)):
         return Agreement(verdict=Verdict.SAME, chosen=chosen, ties=len(decision.best))
     ties = len(decision.best)
-    best = tuple(nodes.name(other) for other in decision.best[:_SHOWN].tolist())
+    best = tuple(nodes.name(other) for other in decision.best[:_MAX_BEST_NODES].tolist())
     if not chosen:
         return Agreement(verdict=Verdict.PLACED, best=best, ties=ties, behind=refused_by)
-    place = np.flatnonzero(decision.feasible == row) if row is not None else np.empty(0, np.intp)
-    if not len(place):
-        verdict, behind, reasons = _why_not(decision, row)
+    matches = np.flatnonzero(decision.feasible == row) if row is not None else np.empty(0, np.intp)
+    if not len(matches):
+        verdict, behind, reasons = _explain_infeasible(decision, row)
         return Agreement(verdict=verdict, chosen=chosen, best=best, ties=ties, behind=behind, reasons=reasons)
-    lead, points = _lead(decision, profile, int(place[0])) if scores else (0, {})
+    lead, points = _lead(decision, profile, int(matches[0])) if scores else (0, {})
     behind = tuple(plugin for plugin, value in points.items() if value > 0)
     return Agreement(
         verdict=Verdict.ELSEWHERE, chosen=chosen, best=best, ties=ties, lead=lead, points=points, behind=behind
@@ -123,7 +124,7 @@ def agreement(
 
 
 def agreement_of(record: DecisionRecord, chosen: str, *, refused_by: tuple[str, ...] = ()) -> Agreement:
-    """The same from the record of a decision."""
+    """Compare a recorded decision with the node chosen elsewhere, like `agreement`."""
     if not record.feasible:
         if not chosen:
             return Agreement(verdict=Verdict.SAME)
@@ -132,17 +133,17 @@ def agreement_of(record: DecisionRecord, chosen: str, *, refused_by: tuple[str, 
     ties = len(record.best)
     if chosen in record.best:
         return Agreement(verdict=Verdict.SAME, chosen=chosen, ties=ties)
-    best = record.best[:_SHOWN]
+    best = record.best[:_MAX_BEST_NODES]
     if not chosen:
         return Agreement(verdict=Verdict.PLACED, best=best, ties=ties, behind=refused_by)
     if chosen not in record.feasible:
         refusal = record.infeasible.get(chosen)
         verdict = Verdict.NOT_LOOKED_AT if refusal is None else Verdict.REFUSED
-        by = SAMPLING if refusal is None else refusal.plugin
-        words = () if refusal is None else refusal.reasons
-        return Agreement(verdict=verdict, chosen=chosen, best=best, ties=ties, behind=(by,), reasons=words)
+        blamed = SAMPLING if refusal is None else refusal.plugin
+        reasons = () if refusal is None else refusal.reasons
+        return Agreement(verdict=verdict, chosen=chosen, best=best, ties=ties, behind=(blamed,), reasons=reasons)
     first, other = record.feasible[record.best[0]], record.feasible[chosen]
-    points = _by_size({plugin: value - other.plugins.get(plugin, 0) for plugin, value in first.plugins.items()})
+    points = _by_magnitude({plugin: value - other.plugins.get(plugin, 0) for plugin, value in first.plugins.items()})
     return Agreement(
         verdict=Verdict.ELSEWHERE,
         chosen=chosen,
@@ -154,8 +155,8 @@ def agreement_of(record: DecisionRecord, chosen: str, *, refused_by: tuple[str, 
     )
 
 
-def _why_not(decision: Decision, row: int | None) -> tuple[Verdict, tuple[str, ...], tuple[str, ...]]:
-    """Why the node in a row is not among the feasible ones: the verdict, who is behind it, and in which words."""
+def _explain_infeasible(decision: Decision, row: int | None) -> tuple[Verdict, tuple[str, ...], tuple[str, ...]]:
+    """Return the verdict, the responsible plugins and their reasons for a row that is not feasible."""
     rejections = decision.rejections
     if row is None:
         return Verdict.NOT_LOOKED_AT, (), ()
@@ -168,23 +169,23 @@ def _why_not(decision: Decision, row: int | None) -> tuple[Verdict, tuple[str, .
     return Verdict.REFUSED, tuple(status.plugin.split(",")) if status.plugin else (), tuple(sorted(status.reasons))
 
 
-def _lead(decision: Decision, profile: Profile, place: int) -> tuple[int, Mapping[str, int]]:
-    """What the best have over the node at a place among the feasible ones, in total and by plugin."""
+def _lead(decision: Decision, profile: Profile, index: int) -> tuple[int, Mapping[str, int]]:
+    """Return the best node's lead over the feasible node at `index`, in total and by plugin."""
     totals = decision.totals
     assert totals is not None
     first = int(np.argmax(totals))
     scores = decision.scores or detailed_scores(profile, decision.cycle, decision.pre_score_skipped)
-    points = {part.name: int(part.weighted[first]) - int(part.weighted[place]) for part in scores}
-    return int(totals[first]) - int(totals[place]), _by_size(points)
+    points = {part.name: int(part.weighted[first]) - int(part.weighted[index]) for part in scores}
+    return int(totals[first]) - int(totals[index]), _by_magnitude(points)
 
 
-def _by_size(points: Mapping[str, int]) -> dict[str, int]:
-    """Those that differ from 0, the largest first."""
+def _by_magnitude(points: Mapping[str, int]) -> dict[str, int]:
+    """Return the nonzero points, sorted by descending absolute value."""
     differing = (part for part in points.items() if part[1])
     return dict(sorted(differing, key=lambda part: (-abs(part[1]), part[0])))
 
 
-def _listed(names: tuple[str, ...], count: int) -> str:
+def _format_names(names: tuple[str, ...], count: int) -> str:
     more = count - len(names)
     listed = ", ".join(names)
     return f"{listed} or {more} more" if more > 0 else " or ".join(names)

@@ -24,11 +24,11 @@ _RESULTS: Final = {"scheduled": SCHEDULED, "unschedulable": UNSCHEDULABLE, "erro
 
 
 def nodes_view(state: ClusterState, now: float) -> NodesView:
-    """All nodes by name, straight from the columns. `taints` has the taints of each node in one text."""
+    """Return the view of all nodes, sorted by name. `taints` has one string per node."""
     table = state.nodes
     names = sorted(table.rows)
     rows = np.array([table.rows[name] for name in names], np.intp)
-    taints = {ident: _taints(table.taints.values[ident]) for ident in np.unique(table.taints.ids[rows]).tolist()}
+    taints = {ident: _format_taints(table.taints.values[ident]) for ident in np.unique(table.taints.ids[rows]).tolist()}
     return NodesView(
         time=format_time(now),
         names=tuple(names),
@@ -44,7 +44,7 @@ def nodes_view(state: ClusterState, now: float) -> NodesView:
 
 
 def node_pods(state: ClusterState, name: str) -> NodePods | None:
-    """The pods of a node by name, those on their way to it included; None if there is no such node."""
+    """Return a node's pods sorted by name, including assumed pods, or None if the node does not exist."""
     if name not in state.nodes:
         return None
     return NodePods(name=name, pods=tuple(sorted(pod.key for pod in state.pods.on_node(name))))
@@ -72,6 +72,6 @@ def overview(scheduler: Scheduler, records: Records | None, *, leader: bool, sta
     )
 
 
-def _taints(taints: Hashable) -> str:
+def _format_taints(taints: Hashable) -> str:
     assert isinstance(taints, tuple)
     return ", ".join(f"{t.key}={t.value}:{t.effect}" if t.value else f"{t.key}:{t.effect}" for t in taints)

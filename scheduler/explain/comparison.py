@@ -15,11 +15,15 @@ if TYPE_CHECKING:
     from scheduler.explain.views import Decision
 
     Tell = Callable[[str, str, str, tuple[int, int]], str]
-    """(plugin, node, other, what it gave to each) -> the difference in words, "" if nothing is known of it."""
+    """(plugin, node, other node, raw score of each) -> the cause of the difference, or "" if it is unknown."""
 
 
 class Comparison(msgspec.Struct, frozen=True):
-    """Two nodes. `lead` is in points; `parts` are the plugins that differ, (name, points for the winner), by size."""
+    """The score difference between two nodes.
+
+    `lead` is in points. `parts` has (plugin, points in the winner's favor) for each plugin whose scores differ, largest
+    difference first.
+    """
 
     winner: str
     runner_up: str
@@ -36,13 +40,13 @@ class Comparison(msgspec.Struct, frozen=True):
 
 
 def ranked(record: DecisionRecord, chosen: str = "") -> list[str]:
-    """The feasible nodes by total, the chosen one first among equals, others by name."""
+    """Return the feasible nodes by descending total. Among ties the chosen node is first, and the rest sort by name."""
     totals = {name: score.total for name, score in record.feasible.items()}
     return sorted(totals, key=lambda name: (-totals[name], name != chosen, name))
 
 
 def compare(record: DecisionRecord, chosen: str = "") -> Comparison | None:
-    """The best node, or the one chosen among the best, against the next; None with fewer than two feasible nodes."""
+    """Compare the best node with the runner-up; `chosen` wins ties. Return None with fewer than two feasible nodes."""
     names = ranked(record, chosen)
     if len(names) < 2:
         return None
@@ -53,9 +57,9 @@ def compare(record: DecisionRecord, chosen: str = "") -> Comparison | None:
 
 
 def contrast(decision: Decision, other: str = "", *, node: str = "", tell: Tell | None = None) -> NodeComparison | None:
-    """Why the chosen node (or `node`) and not `other`, which is the runner-up unless it is named.
+    """Explain why the chosen node (or `node`) was preferred to `other`, by default the runner-up.
 
-    None where there is nothing to compare: the pod has no node, or the other is none that the decision knows of.
+    Return None if there is nothing to compare: the pod has no feasible node, or the decision does not include `other`.
     """
     names = decision.feasible.names
     node = node or decision.summary.node or (names[0] if names else "")
@@ -68,7 +72,7 @@ def contrast(decision: Decision, other: str = "", *, node: str = "", tell: Tell 
             return NodeComparison(node=node, other="", sentence=text)
         other = others[0]
     if other in names:
-        return _by_points(decision, node, other, tell)
+        return _compare_scores(decision, node, other, tell)
     rejected = next((group for group in decision.rejected if other in group.nodes), None)
     if rejected is None:
         return None
@@ -79,7 +83,7 @@ def contrast(decision: Decision, other: str = "", *, node: str = "", tell: Tell 
     return NodeComparison(node=node, other=other, sentence=text, rejected=rejected)
 
 
-def _by_points(decision: Decision, node: str, other: str, tell: Tell | None) -> NodeComparison:
+def _compare_scores(decision: Decision, node: str, other: str, tell: Tell | None) -> NodeComparison:
     feasible = decision.feasible
     one, two = feasible.names.index(node), feasible.names.index(other)
     lead = feasible.totals[one] - feasible.totals[two] if feasible.totals else 0
@@ -92,13 +96,13 @@ def _by_points(decision: Decision, node: str, other: str, tell: Tell | None) -> 
             parts.append(PluginDifference(plugin=column.plugin, points=points, raw=raw, words=words))
     parts.sort(key=lambda part: (-abs(part.points), part.plugin))
     listed = ", ".join(f"{part.points:+d} {part.plugin}" for part in parts)
-    text = _outcome(decision, node, other, lead)
+    text = _describe_lead(decision, node, other, lead)
     return NodeComparison(
         node=node, other=other, sentence=f"{text}: {listed}" if listed else text, lead=lead, parts=tuple(parts)
     )
 
 
-def _outcome(decision: Decision, node: str, other: str, lead: int) -> str:
+def _describe_lead(decision: Decision, node: str, other: str, lead: int) -> str:
     if not decision.feasible.totals:
         return f"{node} was taken without comparing points with {other}"
     if not lead:

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 Rows = npt.NDArray[np.intp]
 Names = npt.NDArray[np.object_]
-"""The names of nodes by row, None for a row without a node."""
+"""Node names by row; None for an unused row."""
 
 SCHEDULED: Final = "Scheduled"
 UNSCHEDULABLE: Final = "Unschedulable"
@@ -33,7 +33,10 @@ GATED: Final = "Gated"
 
 
 class LeftOut(msgspec.Struct, frozen=True):
-    """The nodes that PreFilter left out, or all of them where it refused the pod: by which plugins, and how worded."""
+    """The nodes that PreFilter excluded, with the plugins responsible and their status.
+
+    `refused` is true if PreFilter rejected the pod, which excludes all nodes.
+    """
 
     plugin: str
     status: Status
@@ -61,7 +64,7 @@ class Picture(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def result_of(failure: Failure | None) -> str:
-    """How an attempt came out, in a word."""
+    """Return an attempt's result: Scheduled, Unschedulable or Error."""
     if failure is None:
         return SCHEDULED
     return UNSCHEDULABLE if failure.rejected else ERROR
@@ -105,7 +108,7 @@ def of_decision(
 
 
 def of_picture(picture: Picture, summary: Summary) -> Decision:
-    """What is shown of a decision's nodes."""
+    """Return the view of a decision, with its per-node results filled in from `picture`."""
     return Decision(
         summary=summary,
         feasible=_feasible(picture, summary.node),
@@ -116,7 +119,7 @@ def of_picture(picture: Picture, summary: Summary) -> Decision:
 
 
 def picture(decision: algorithm.Decision) -> Picture:
-    """The nodes of a live decision."""
+    """Return the per-node results of a live decision."""
     nodes, rejections = decision.cycle.state.nodes, decision.rejections
     assert nodes.names.vector is not None
     names = nodes.names.vector[: nodes.size].copy()
@@ -134,9 +137,9 @@ def picture(decision: algorithm.Decision) -> Picture:
 
 
 def left_out_by(rejections: Rejections, outcome: PreFilterOutcome, names: Names) -> LeftOut | None:
-    """The nodes that PreFilter left out, None if it did not.
+    """Return the nodes that PreFilter excluded, or None if it did not restrict the nodes.
 
-    The pod's nominated node is looked at wherever it is, but it is left out all the same.
+    The pod's nominated node is evaluated even if PreFilter excludes it, but it still counts as excluded.
     """
     absent = rejections.absent
     if absent is None:
@@ -160,22 +163,22 @@ def not_evaluated(rejections: Rejections, left_out: LeftOut | None) -> int:
 def _feasible(picture: Picture, chosen: str) -> Feasible:
     names = picture.names[picture.feasible].tolist()
     totals = [0] * len(names) if picture.totals is None else picture.totals.tolist()
-    order = sorted(range(len(names)), key=lambda place: (-totals[place], names[place] != chosen, names[place]))
-    places = np.array(order, np.intp)
+    order = sorted(range(len(names)), key=lambda index: (-totals[index], names[index] != chosen, names[index]))
+    indexes = np.array(order, np.intp)
 
-    def listed(values: npt.NDArray[Any]) -> tuple[int, ...]:
-        return tuple(values[places].tolist())
+    def in_order(values: npt.NDArray[Any]) -> tuple[int, ...]:
+        return tuple(values[indexes].tolist())
 
     return Feasible(
-        names=tuple(names[place] for place in order),
-        totals=() if picture.totals is None else listed(picture.totals),
+        names=tuple(names[index] for index in order),
+        totals=() if picture.totals is None else in_order(picture.totals),
         columns=tuple(
             ScoreColumn(
                 plugin=scores.name,
                 weight=scores.weight,
-                raw=listed(scores.raw),
-                normalized=listed(scores.normalized),
-                weighted=listed(scores.weighted),
+                raw=in_order(scores.raw),
+                normalized=in_order(scores.normalized),
+                weighted=in_order(scores.weighted),
             )
             for scores in picture.scores
         ),
@@ -183,7 +186,7 @@ def _feasible(picture: Picture, chosen: str) -> Feasible:
 
 
 def _rejected(picture: Picture) -> list[Rejected]:
-    """The largest group first."""
+    """Return the rejected nodes grouped by plugin and status, largest group first."""
     found: dict[tuple[str, Status, bool], list[str]] = {}
     for status, rows in picture.groups:
         found.setdefault((status.plugin, status, False), []).extend(picture.names[rows].tolist())

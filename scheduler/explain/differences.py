@@ -27,7 +27,7 @@ class Differences:
 
     def __call__(self, plugin: str, node: str, other: str, raw: tuple[int, int]) -> str:
         """Return the cause of the difference, or "" if it is unknown. `raw` has the plugin's score for each node."""
-        return self._ask("describe_scores", plugin, (node, other), raw)
+        return self._call_explainer("describe_scores", plugin, (node, other), raw)
 
     def notes(self, feasible: Feasible, node: str, other: str) -> tuple[str, ...]:
         """Return each plugin's note on its scores for two nodes, if both were scored."""
@@ -37,10 +37,14 @@ class Differences:
         return tuple(
             f"{column.plugin}: {note}"
             for column in feasible.columns
-            if (note := self._ask("score_note", column.plugin, (node, other), (column.raw[one], column.raw[two])))
+            if (
+                note := self._call_explainer(
+                    "score_note", column.plugin, (node, other), (column.raw[one], column.raw[two])
+                )
+            )
         )
 
-    def _ask(self, method: str, plugin: str, nodes: tuple[str, str], raw: tuple[int, int]) -> str:
+    def _call_explainer(self, method: str, plugin: str, nodes: tuple[str, str], raw: tuple[int, int]) -> str:
         rows, (node, other) = self._state.nodes.rows, nodes
         if plugin not in self._profile.plugins or node not in rows or other not in rows:
             return ""

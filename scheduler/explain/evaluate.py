@@ -49,16 +49,16 @@ class Evaluator:
         self._clock = clock
 
     def profile_for(self, pod: PodInfo) -> Profile:
-        """The profile that the pod asks for; the first one for a pod of another scheduler's."""
+        """Return the pod's profile, or the first profile if the pod belongs to another scheduler."""
         profiles = self._scheduler.profiles
         return profiles.get(pod.scheduler_name) or next(iter(profiles.values()))
 
     def evaluate(self, pod: PodInfo, profile: Profile | None = None) -> Evaluation:
-        """The decision in full.
+        """Return the full decision for a pod, without suggestions.
 
-        A pod that is on a node already is decided on as if it were not; for one that finds none, preemption is tried as
-        well. For a pod that PreEnqueue holds back the result is Gated, and the nodes are those that it would find if it
-        were not.
+        A pod that is already on a node is evaluated as if it were removed from it. If a pending pod fits no node,
+        preemption is dry-run too. If a PreEnqueue plugin gates the pod, the result is Gated, and the nodes are those
+        that it would find without the gate.
         """
         profile = profile or self.profile_for(pod)
         now = format_time(self._clock())
@@ -71,9 +71,9 @@ class Evaluator:
             return self._view(pending, profile, now, preempts=False)
 
     def steps(self, pod: PodInfo, profile: Profile | None = None) -> Steps[Evaluation]:
-        """The same with why not and what would help, for a pod that finds no node: short steps, each of them whole.
+        """Evaluate a pod in short steps, and explain with suggestions why it cannot be scheduled.
 
-        The decision is of the first step; between two of them the scheduler may go on.
+        The decision comes from the first step. Each step is atomic, and the scheduler may run between steps.
         """
         evaluation = self.evaluate(pod, profile)
         result = evaluation.decision.summary.result
@@ -88,19 +88,20 @@ class Evaluator:
         return replace(evaluation, why_not=reasons)
 
     def explain(self, pod: PodInfo, profile: Profile | None = None) -> Evaluation:
-        """All steps in one go."""
+        """Run `steps` to completion without yielding to the event loop."""
         return in_one_go(self.steps(pod, profile))
 
     async def explain_async(self, pod: PodInfo, profile: Profile | None = None) -> Evaluation:
-        """All steps, with the event loop going on between them."""
+        """Run `steps` to completion, yielding to the event loop between steps."""
         return await in_turns(self.steps(pod, profile))
 
     def decide(
         self, pod: PodInfo, profile: Profile | None = None, *, details: bool = False
     ) -> tuple[Decision | None, Failure | None]:
-        """The decision at the state as it is, changes that are being tried included; None if it did not come to one.
+        """Return the decision and the failure, if any, in the current state, including what-if changes.
 
-        What it holds is good until the state changes. A pod that is on a node must have been taken off.
+        The decision is None if the attempt ended before one was started. It is valid until the state changes. The
+        caller must first remove a placed pod from its node.
         """
         profile = profile or self.profile_for(pod)
         live = self._scheduler.algorithm
@@ -113,10 +114,10 @@ class Evaluator:
             algorithm.decide(profile, pod, cycle=cycle, details=details, observe=begun.append)
         except NoNodesError as exc:
             failure = outcome.Failure(outcome.UNSCHEDULABLE, str(exc))
-        except FitError as misfit:
-            plugins = frozenset(misfit.rejections.rejecting_plugins())
-            pending = frozenset(misfit.rejections.pending_plugins())
-            failure = outcome.Failure(outcome.UNSCHEDULABLE, misfit.rejections.message(), plugins, pending, None)
+        except FitError as fit_error:
+            plugins = frozenset(fit_error.rejections.rejecting_plugins())
+            pending = frozenset(fit_error.rejections.pending_plugins())
+            failure = outcome.Failure(outcome.UNSCHEDULABLE, fit_error.rejections.message(), plugins, pending, None)
         except PluginError as exc:
             failure = outcome.error(str(exc))
         return (begun[0] if begun else None), failure
@@ -140,12 +141,12 @@ class Evaluator:
             seconds=time.perf_counter() - start,
         )
         view = of_decision(decision, failure, summary)
-        gate = next(_gates(profile, pod), None)
-        made_room = None
+        gate = next(_pre_enqueue_rejections(profile, pod), None)
+        dry_run = None
         if gate is not None:
             view = replace(view, summary=replace(view.summary, result=GATED, message=gate.message, node=""))
         elif preempts and decision is not None and view.summary.result == UNSCHEDULABLE:
-            made_room = preemption(profile, decision.cycle)
+            dry_run = preemption(profile, decision.cycle)
         if profile.extenders:
             view = replace(view, incomplete=NOT_ASKED)
         if pod.group and (groups := self._scheduler.pod_groups) is not None:
@@ -153,7 +154,7 @@ class Evaluator:
             view = replace(view, incomplete=note)
         if pod.usage.unknown:
             view = replace(view, incomplete="the pod cannot be read, so this covers only a part of it")
-        return Evaluation(time=now, decision=view, preemption=made_room)
+        return Evaluation(time=now, decision=view, preemption=dry_run)
 
 
 def count_constraints(pod: PodInfo) -> int:
@@ -168,7 +169,7 @@ def count_constraints(pod: PodInfo) -> int:
     return count
 
 
-def _gates(profile: Profile, pod: PodInfo) -> Iterator[Status]:
+def _pre_enqueue_rejections(profile: Profile, pod: PodInfo) -> Iterator[Status]:
     for plugin in profile.pre_enqueue:
         try:
             status = checked_status(plugin.pre_enqueue(pod))

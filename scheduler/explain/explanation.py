@@ -15,18 +15,18 @@ from scheduler.explain.text.whynot import parts as why_not_parts
 from scheduler.explain.views import API_VERSION, Decision, Evaluation, NodeComparison, PodView, View
 
 RECORDED: Final = "recorded"
-"""By a scheduler, as it decided."""
+"""The source of an explanation that a running scheduler provided."""
 SIMULATED: Final = "simulated"
-"""By this command, on the objects of the cluster."""
+"""The source of an explanation that the command computed from the cluster's objects."""
 
-_FOUND: Final = "Scheduled"
+_SCHEDULED: Final = "Scheduled"
 
 
 class PodExplanation(View, frozen=True, kw_only=True):
-    """Why a pod is where it is, or why it is nowhere.
+    """An explanation of why a pod is on its node, or why it is pending.
 
-    `decision` is the recorded attempt that is explained, `evaluation` what would be decided now; `source` who says so:
-    "recorded" or "simulated". `compared`: the next best node and those that were asked for, beside the chosen one.
+    `decision` is the recorded attempt, and `evaluation` the decision that would be made now. `source` is "recorded" or
+    "simulated". `compared` compares the chosen node with the runner-up and with any requested nodes.
     """
 
     api_version: str
@@ -49,7 +49,7 @@ def explain(
     compared: Sequence[NodeComparison] = (),
     source: str = RECORDED,
 ) -> PodExplanation:
-    """Put together what is known; `compared` where the scheduler has words for the comparisons."""
+    """Build a pod's explanation. `compared` has the scheduler's node comparisons; if empty, they are computed here."""
     shown = decision if decision is not None else evaluation.decision if evaluation is not None else None
     return PodExplanation(
         api_version=API_VERSION,
@@ -64,28 +64,28 @@ def explain(
 
 
 def story(explanation: PodExplanation, *, asked: Sequence[str] = ()) -> list[Part]:
-    """The explanation for people."""
+    """Render the explanation for a terminal."""
     pod, now = explanation.pod, explanation.time
     parts: list[Part] = []
     decision, evaluation = explanation.decision, explanation.evaluation
-    placed = decision is not None and decision.summary.result == _FOUND
-    if pod.yields_to or (not placed and (explanation.source == RECORDED or pod.state == _FOUND)):
+    placed = decision is not None and decision.summary.result == _SCHEDULED
+    if pod.yields_to or (not placed and (explanation.source == RECORDED or pod.state == _SCHEDULED)):
         parts.append(Styled(describe_state(pod, now), "bold"))
     if decision is not None:
-        parts += _recorded(explanation, decision, asked)
+        parts += _recorded_parts(explanation, decision, asked)
     elif pod.placement is not None:
         parts += placement_parts(pod.placement, asked)
     elif explanation.source == RECORDED and evaluation is None:
         parts.append(Styled("no attempt is recorded"))
     if evaluation is not None:
-        parts += _fresh(explanation, evaluation, asked, after="\n" if parts else "")
+        parts += _evaluation_parts(explanation, evaluation, asked, after="\n" if parts else "")
     parts += history(pod.history, now)
     return parts + (steps(decision.steps) if decision is not None else [])
 
 
-def _recorded(explanation: PodExplanation, decision: Decision, asked: Sequence[str]) -> list[Part]:
+def _recorded_parts(explanation: PodExplanation, decision: Decision, asked: Sequence[str]) -> list[Part]:
     summary, now = decision.summary, explanation.time
-    if summary.result == _FOUND:
+    if summary.result == _SCHEDULED:
         parts = placement(decision, explanation.compared, asked=asked, bound=not explanation.pod.yields_to)
     else:
         when = f"Attempt {summary.attempt}" if summary.attempt else "Recorded"
@@ -95,20 +95,22 @@ def _recorded(explanation: PodExplanation, decision: Decision, asked: Sequence[s
     return parts
 
 
-def _fresh(explanation: PodExplanation, evaluation: Evaluation, asked: Sequence[str], *, after: str) -> list[Part]:
+def _evaluation_parts(
+    explanation: PodExplanation, evaluation: Evaluation, asked: Sequence[str], *, after: str
+) -> list[Part]:
     recorded, fresh = explanation.decision, evaluation.decision
-    here = explanation.source == SIMULATED
-    title = "Evaluated locally, from the objects you can read" if here else "Fresh evaluation"
+    simulated = explanation.source == SIMULATED
+    title = "Evaluated locally, from the objects you can read" if simulated else "Fresh evaluation"
     parts: list[Part] = [Styled(f"{after}{title}", "bold")]
     if evaluation.group is not None:
         return [*parts, Styled(f"{fresh.summary.message}\n"), *group_parts(evaluation.group)]
-    if fresh.summary.result == _FOUND and not fresh.feasible.names:  # a placed Volcano pod without a group
+    if fresh.summary.result == _SCHEDULED and not fresh.feasible.names:  # a placed Volcano pod without a group
         return [*parts, Styled(fresh.summary.message)]
-    if recorded is None and explanation.pod.state == _FOUND:
+    if recorded is None and explanation.pod.state == _SCHEDULED:
         parts.append(Styled("If it were scheduled again now:"))
     if recorded is not None:
-        parts.append(Styled(_changed(recorded, fresh)))
-    if fresh.summary.result == _FOUND:
+        parts.append(Styled(_describe_change(recorded, fresh)))
+    if fresh.summary.result == _SCHEDULED:
         parts += why_not_parts(evaluation.why_not) if evaluation.why_not is not None else ()
         parts += placement(fresh, comparisons(fresh, asked), asked=asked)
     elif evaluation.why_not is not None:
@@ -122,22 +124,28 @@ def _fresh(explanation: PodExplanation, evaluation: Evaluation, asked: Sequence[
     return parts
 
 
-def _changed(recorded: Decision, fresh: Decision) -> str:
-    """What a fresh evaluation says, beside what was recorded."""
+def _describe_change(recorded: Decision, fresh: Decision) -> str:
+    """Describe how a fresh evaluation differs from the recorded attempt."""
     before, now = recorded.summary.result, fresh.summary.result
-    if before == _FOUND and now == _FOUND:
-        there, here = recorded.summary.node, chosen_node(fresh)
-        return "the same node would be chosen again" if there == here else f"it would go to {here} instead of {there}"
-    if now == _FOUND and fresh.incomplete.startswith(ALONE):
+    if before == _SCHEDULED and now == _SCHEDULED:
+        old_node, new_node = recorded.summary.node, chosen_node(fresh)
+        return (
+            "the same node would be chosen again"
+            if old_node == new_node
+            else f"it would go to {new_node} instead of {old_node}"
+        )
+    if now == _SCHEDULED and fresh.incomplete.startswith(ALONE):
         return "there is a node for this member: it is waiting for its group"
-    if now == _FOUND:
+    if now == _SCHEDULED:
         return "there is a node for it now: it is waiting for a retry"
-    if before == _FOUND:
+    if before == _SCHEDULED:
         return "it would find no node any more"
-    return "still no node, for the same reasons" if _reasons(recorded) == _reasons(fresh) else _other_reasons(fresh)
+    return (
+        "still no node, for the same reasons" if _reasons(recorded) == _reasons(fresh) else _describe_new_reasons(fresh)
+    )
 
 
-def _other_reasons(fresh: Decision) -> str:
+def _describe_new_reasons(fresh: Decision) -> str:
     return f"still no node, though the reasons have changed: {fresh.summary.message}"
 
 

@@ -27,18 +27,18 @@ def find(scheduler: Scheduler, text: str, limit: int, others: Iterable[PodInfo] 
     """
     wanted, state = text.lower(), scheduler.state
     waiting = (pod for pod in chain(scheduler.unscheduled, others) if state.pods.get(pod.uid) is None)
-    pods, pod_count = _best(limit, _pods(chain(state.pods, waiting), wanted))
-    nodes, node_count = _best(limit, _nodes(state.nodes.rows, wanted))
+    pods, pod_count = _smallest(limit, _pod_keys(chain(state.pods, waiting), wanted))
+    nodes, node_count = _smallest(limit, _node_keys(state.nodes.rows, wanted))
     return Found(
-        pods=tuple(_found(scheduler, *key) for _, *key in pods),
+        pods=tuple(_found_pod(scheduler, *key) for _, *key in pods),
         pod_count=pod_count,
         nodes=tuple(name for _, name in nodes),
         node_count=node_count,
     )
 
 
-def _pods(pods: Iterable[PodInfo], wanted: str) -> Iterable[tuple[bool, str, str, str]]:
-    """What those that match are sorted by: whether it is not from the beginning, name, namespace, uid."""
+def _pod_keys(pods: Iterable[PodInfo], wanted: str) -> Iterable[tuple[bool, str, str, str]]:
+    """Return a sort key for each matching pod: (is a weaker match, name, namespace, UID)."""
     namespace, slash, start = wanted.partition("/")
     if slash:
         return (
@@ -49,18 +49,18 @@ def _pods(pods: Iterable[PodInfo], wanted: str) -> Iterable[tuple[bool, str, str
     return ((not pod.name.startswith(wanted), pod.name, pod.namespace, pod.uid) for pod in pods if wanted in pod.name)
 
 
-def _nodes(names: Iterable[str], wanted: str) -> Iterable[tuple[bool, str]]:
+def _node_keys(names: Iterable[str], wanted: str) -> Iterable[tuple[bool, str]]:
     return ((not name.startswith(wanted), name) for name in names if wanted in name)
 
 
-def _found(scheduler: Scheduler, name: str, namespace: str, uid: str) -> FoundPod:
+def _found_pod(scheduler: Scheduler, name: str, namespace: str, uid: str) -> FoundPod:
     placed = scheduler.state.pods.get(uid)
     state = PENDING if placed is None or scheduler.state.is_assumed(uid) else SCHEDULED
     return FoundPod(pod=f"{namespace}/{name}", state=state, node=placed.node_name if placed is not None else "")
 
 
-def _best(limit: int, keys: Iterable[K]) -> tuple[list[K], int]:
-    """The smallest keys, and how many there are in all."""
+def _smallest(limit: int, keys: Iterable[K]) -> tuple[list[K], int]:
+    """Return the `limit` smallest keys, and the total number of keys."""
     counter = count()
     best = heapq.nsmallest(limit, zip(keys, counter, strict=False))
     return [key for key, _ in best], next(counter)

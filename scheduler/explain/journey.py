@@ -13,8 +13,8 @@ if TYPE_CHECKING:
     from scheduler.explain.text.grid import Cell, Part
     from scheduler.explain.views import PodView, QueueEvent, Step
 
-_EVENTS: Final = 15
-_WORDS: Final = {
+_MAX_EVENTS: Final = 15
+_EVENT_TEXTS: Final = {
     "Added": "added",
     "Gated": "gated by {plugin}",
     "Activated": "activated",
@@ -27,7 +27,7 @@ _WORDS: Final = {
     "Bound": "bound",
     "Deleted": "deleted",
 }
-_STATES: Final = {
+_STATE_TEXTS: Final = {
     "active": "in the active queue",
     "backoff": "in backoff",
     "unschedulable": "unschedulable",
@@ -39,7 +39,7 @@ _STATES: Final = {
 
 
 def describe_state(view: PodView, now: str) -> str:
-    """Where a pod is now, in a sentence."""
+    """Describe a pod's current state in one sentence."""
     if view.state == "Scheduled":
         return f"{view.pod} is on {view.node}"
     if view.state != "Pending":
@@ -49,7 +49,7 @@ def describe_state(view: PodView, now: str) -> str:
             f"{view.pod} is pending and yielding to {view.yields_to}, whose pending pods could take the same room or "
             f"devices on {view.node}; the bind waits until they settle, for at most --yield-timeout"
         )
-    text = f"{view.pod} is pending and {_STATES.get(view.queue, 'waiting')}"
+    text = f"{view.pod} is pending and {_STATE_TEXTS.get(view.queue, 'waiting')}"
     if view.added:
         text += f", for {age(view.added, now)}"
     if view.attempts:
@@ -62,19 +62,21 @@ def describe_state(view: PodView, now: str) -> str:
 
 
 def history(events: Sequence[QueueEvent], now: str) -> list[Part]:
-    """What happened in the queue, the newest last."""
+    """Render a pod's most recent queue events, oldest first."""
     if not events:
         return []
-    left_out = len(events) - _EVENTS
-    rows = [(age(event.until or event.time, now), _told(event), event.queue) for event in events[-_EVENTS:]]
+    omitted = len(events) - _MAX_EVENTS
+    rows = [
+        (age(event.until or event.time, now), _describe_event(event), event.queue) for event in events[-_MAX_EVENTS:]
+    ]
     parts: list[Part] = [Styled("\nIn the queue", "bold"), Grid(("AGO", "EVENT", "QUEUE"), rows, frozenset((0,)))]
-    if left_out > 0:
-        parts.insert(1, Styled(f"{left_out} earlier events omitted", "dim"))
+    if omitted > 0:
+        parts.insert(1, Styled(f"{omitted} earlier events omitted", "dim"))
     return parts
 
 
 def steps(taken: Sequence[Step]) -> list[Part]:
-    """The steps of an attempt with their durations, those of the binding cycle among them."""
+    """Render the steps of an attempt with their durations, including the binding cycle."""
     if not taken:
         return []
     rows: list[Sequence[Cell]] = []
@@ -85,10 +87,12 @@ def steps(taken: Sequence[Step]) -> list[Part]:
     return [Styled("\nSteps", "bold"), Grid(("STEP", "PLUGIN", "TOOK", "OUTCOME"), rows, frozenset((2,)))]
 
 
-def _told(event: QueueEvent) -> str:
-    text = _WORDS.get(event.what, event.what).format(plugin=event.plugin or "a plugin", event=event.event or "an event")
+def _describe_event(event: QueueEvent) -> str:
+    text = _EVENT_TEXTS.get(event.what, event.what).format(
+        plugin=event.plugin or "a plugin", event=event.event or "an event"
+    )
     about = [event.object] if event.object else []
-    if event.plugin and "{plugin}" not in _WORDS.get(event.what, ""):
+    if event.plugin and "{plugin}" not in _EVENT_TEXTS.get(event.what, ""):
         about.append(f"hint from {event.plugin}")
     if about:
         text += f" ({', '.join(about)})"

@@ -18,11 +18,13 @@ if TYPE_CHECKING:
     from scheduler.queue.entry import QueuedPod
 
 NOT_TRIED: Final = "not tried yet"
-_NAMES: Final = 100
-"""Pods that a group lists by name."""
+_MAX_NAMES: Final = 100
+"""The default maximum number of pods that a group lists by name."""
 
 
-def pending_view(scheduler: Scheduler, now: float, *, names: int = _NAMES, selector: Selector = EVERYTHING) -> Pending:
+def pending_view(
+    scheduler: Scheduler, now: float, *, names: int = _MAX_NAMES, selector: Selector = EVERYTHING
+) -> Pending:
     """Return pending pods grouped by profile, shape and rejecting plugins, largest group first.
 
     Each group has the message of its latest rejection and lists at most `names` pods. Only pods that match
@@ -50,7 +52,7 @@ def _group(scheduler: Scheduler, entries: list[QueuedPod], names: int) -> Pendin
     entries.sort(key=lambda entry: (entry.added, entry.name))
     oldest = entries[0]
     newest = max(entries, key=lambda entry: entry.timestamp)
-    tries = [at for entry in entries if (at := next_try(scheduler, entry)) is not None]
+    retry_times = [at for entry in entries if (at := next_try(scheduler, entry)) is not None]
     pod = oldest.pod
     owner = controller_of(pod.shape.pod.metadata)
     plugins = (oldest.gating_plugin,) if oldest.gated else tuple(sorted(oldest.rejectors))
@@ -66,5 +68,5 @@ def _group(scheduler: Scheduler, entries: list[QueuedPod], names: int) -> Pendin
         pods=tuple(entry.pod.key for entry in entries[:names]),
         oldest=format_time(oldest.added),
         attempts=max(entry.attempts for entry in entries),
-        next_try=format_time(min(tries)) if tries else "",
+        next_try=format_time(min(retry_times)) if retry_times else "",
     )

@@ -18,7 +18,7 @@ IN_FLIGHT: Final = "inFlight"
 WAITING_ON_PERMIT: Final = "waitingOnPermit"
 BINDING: Final = "binding"
 ALONE: Final = "evaluated without the other members of its group"
-"""How the note on the evaluation of a pod group's member starts."""
+"""The prefix of the note on the evaluation of a pod group's member."""
 
 
 def queue_counts(scheduler: Scheduler) -> Mapping[str, int]:
@@ -35,14 +35,14 @@ def queue_counts(scheduler: Scheduler) -> Mapping[str, int]:
 
 
 def place_of(scheduler: Scheduler, entry: QueuedPod) -> str:
-    """The queue in which a pod waits; "" if it waits in none."""
+    """Return the name of the queue that holds a pod, or "" if it is in none."""
     if entry.gated:
         return GATED
     return scheduler.queue.place_of(entry.name)
 
 
 def next_try(scheduler: Scheduler, entry: QueuedPod) -> float | None:
-    """When a waiting pod is tried again by itself, seconds since the epoch; None for one that waits for its gate."""
+    """Return the time of a pod's next automatic retry in seconds since the epoch; None if gated or in flight."""
     queue = scheduler.queue
     place = place_of(scheduler, entry)
     if place == ACTIVE:

@@ -22,12 +22,12 @@ SCHEDULED: Final = "Scheduled"
 PENDING: Final = "Pending"
 UNKNOWN: Final = "Unknown"
 
-_ATTEMPTS: Final = 20
-"""Summaries of earlier attempts that are listed."""
+_MAX_ATTEMPTS: Final = 20
+"""The maximum number of attempt summaries in a pod's view."""
 
 
 def find_pod(scheduler: Scheduler, namespace: str, name: str) -> PodInfo | None:
-    """The newest record of a pod, waiting or placed; None if the scheduler knows none of that name."""
+    """Return the latest state of a pending or placed pod, or None if the scheduler knows no pod of that name."""
     waiting = scheduler.unscheduled.find(namespace, name)
     if waiting is not None and scheduler.state.pods.get(waiting.uid) is None:
         return waiting
@@ -40,7 +40,7 @@ def pod_view(scheduler: Scheduler, records: Records | None, namespace: str, name
     entry = scheduler.queue.get(namespace, name)
     latest = records.latest(namespace, name) if records is not None else None
     key = f"{namespace}/{name}"
-    past = records.recent(_ATTEMPTS, pod=key).items if records is not None else ()
+    past = records.recent(_MAX_ATTEMPTS, pod=key).items if records is not None else ()
     view = PodView(
         pod=key,
         state=UNKNOWN,
@@ -52,16 +52,16 @@ def pod_view(scheduler: Scheduler, records: Records | None, namespace: str, name
     )
     if pod is None:
         return view
-    return _known(view, scheduler, pod, entry)
+    return _with_current_state(view, scheduler, pod, entry)
 
 
-def _known(view: PodView, scheduler: Scheduler, pod: PodInfo, entry: QueuedPod | None) -> PodView:
+def _with_current_state(view: PodView, scheduler: Scheduler, pod: PodInfo, entry: QueuedPod | None) -> PodView:
     placed = scheduler.state.pods.get(pod.uid)
     assumed = scheduler.state.is_assumed(pod.uid)
-    queue, tried = "", None
+    queue, retry_at = "", None
     waits_for: tuple[str, ...] = ()
     if entry is not None:
-        queue, tried = place_of(scheduler, entry), next_try(scheduler, entry)
+        queue, retry_at = place_of(scheduler, entry), next_try(scheduler, entry)
         waits_for = (entry.gating_plugin,) if entry.gated else tuple(sorted(entry.rejectors))
     elif assumed:
         waiting = scheduler.waiting.get(pod.uid)
@@ -69,9 +69,9 @@ def _known(view: PodView, scheduler: Scheduler, pod: PodInfo, entry: QueuedPod |
         waits_for = () if waiting is None else tuple(waiting.pending_plugins)
     latest = view.latest
     if entry is not None and entry.gated and latest is None:
-        latest = _gated(pod, entry)
+        latest = _gated_decision(pod, entry)
     elif latest is not None and latest.summary.uid != pod.uid:
-        latest = None  # of another pod that had this name
+        latest = None  # it belongs to an earlier pod with the same name
     return PodView(
         pod=view.pod,
         uid=pod.uid,
@@ -85,15 +85,15 @@ def _known(view: PodView, scheduler: Scheduler, pod: PodInfo, entry: QueuedPod |
         attempts=entry.attempts if entry is not None else latest.summary.attempt if latest is not None else 0,
         waits_for=waits_for,
         yields_to=scheduler.binding_cycle.check.rival_of(pod.uid),
-        next_try=format_time(tried) if tried is not None else "",
+        next_try=format_time(retry_at) if retry_at is not None else "",
         history=view.history,
         latest=latest,
         decisions=tuple(summary for summary in view.decisions if summary.uid == pod.uid),
     )
 
 
-def _gated(pod: PodInfo, entry: QueuedPod) -> Decision:
-    """What there is to say of a pod that PreEnqueue held back before its first attempt."""
+def _gated_decision(pod: PodInfo, entry: QueuedPod) -> Decision:
+    """Return a Gated decision for a pod that PreEnqueue rejected before its first attempt."""
     return Decision(
         summary=Summary(
             id=0,

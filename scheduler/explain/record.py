@@ -25,9 +25,9 @@ _RECORD: Final = "record"
 
 
 class NodeScore(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
-    """A feasible node: its total, what each plugin adds to it, and what the plugins said before normalizing.
+    """A feasible node's total, and each plugin's weighted score (`plugins`) and score before normalization (`raw`).
 
-    There are millions of references to these in a large simulation, which the garbage collector need not follow.
+    A large simulation holds millions of references to these, so the garbage collector does not track them.
     """
 
     total: int
@@ -45,7 +45,7 @@ class NodeRejection(msgspec.Struct, frozen=True, omit_defaults=True, rename="cam
 
 
 class PreFilterRecord(msgspec.Struct, frozen=True, omit_defaults=True, rename="camel"):
-    """What the PreFilter plugins said (PreEnqueue plugins, for a pod that they held back)."""
+    """The result of the PreFilter plugins, or of the PreEnqueue plugins for a gated pod."""
 
     code: str
     plugin: str = ""
@@ -56,7 +56,7 @@ class PreFilterRecord(msgspec.Struct, frozen=True, omit_defaults=True, rename="c
 
 
 class EvictionRecord(msgspec.Struct, frozen=True, rename="camel"):
-    """A node on which preemption would help: whom it would cost, and how many of these break a budget."""
+    """A preemption candidate: the node, its victims, and how many of them violate a PodDisruptionBudget."""
 
     node: str
     victims: tuple[str, ...]
@@ -83,9 +83,9 @@ class PostFilterRecord(msgspec.Struct, frozen=True, rename="camel", omit_default
 
 
 class ReservationRecord(msgspec.Struct, frozen=True, omit_defaults=True):
-    """What the Reserve plugins hold for the pod on a node.
+    """The volumes and devices that the Reserve plugins hold for the pod on a node.
 
-    `volumes`: the volume of each claim that is to be bound, "provision" where it is to be made.
+    `volumes`: the volume that each claim will be bound to, or "provision" if one will be provisioned.
     `claims`: the new allocation of each ResourceClaim, by name.
     `devices`: the "driver/pool/device" that those allocations use, sorted. Admin access does not use a device.
     """
@@ -99,10 +99,10 @@ class ReservationRecord(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class DecisionRecord(msgspec.Struct, frozen=True, omit_defaults=True):
-    """One attempt. `best` are the nodes that tie, `reserve` what is held on each of them for pods that need it;
-    `reason` is empty where a node was found.
+    """The record of one scheduling attempt.
 
-    Fields are named as in the differential tests' oracle.
+    `best` lists the nodes that tie for the highest total. `reserve` has the reservation on each of them, for pods that
+    need one. `reason` is empty if a node was found. The field names match those of the oracle.
     """
 
     feasible: Mapping[str, NodeScore] = {}
@@ -120,7 +120,7 @@ class DecisionRecord(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 def gated(status: Status) -> DecisionRecord:
-    """The record of a pod that a PreEnqueue plugin holds back."""
+    """Return the record of a pod that a PreEnqueue plugin rejected."""
     return DecisionRecord(
         prefilter_status=PreFilterRecord(f"PreEnqueue:{status.code}", status.plugin, status.reasons),
         reason="SchedulingGated",
@@ -129,41 +129,42 @@ def gated(status: Status) -> DecisionRecord:
 
 
 def failed(failure: Failure) -> DecisionRecord:
-    """The record of an attempt that did not come as far as to look at nodes."""
+    """Return the record of an attempt that failed before any node was evaluated."""
     return DecisionRecord(reason=failure.reason, message=failure.message)
 
 
 class KnownScores:
-    """Scores of nodes, each of which is there once: few differ, from node to node and from pod to pod."""
+    """Interns `NodeScore` objects, because few distinct scores occur across nodes and pods."""
 
     def __init__(self) -> None:
         self._by_plugins: dict[tuple[str, ...], dict[bytes, NodeScore]] = {}
 
     def of(self, plugins: tuple[str, ...], points: Int64s) -> list[NodeScore]:
-        """The score of each node.
+        """Return the interned score of each node.
 
-        `points`, int64[1 + 2 * plugins, nodes], are the totals, what each plugin adds, and what each said.
+        `points` is int64[1 + 2 * plugins, nodes]: the totals, then each plugin's weighted scores, then each plugin's
+        raw scores.
         """
         known = self._by_plugins.setdefault(plugins, {})
-        # A node's points as bytes are a key that costs a fraction of a tuple of them.
+        # A bytes key is much cheaper than a tuple of the node's points.
         keys = np.ascontiguousarray(points.T).view(f"V{points.itemsize * len(points)}").ravel().tolist()
         try:
             return list(map(known.__getitem__, keys))
         except KeyError:
-            for place, key in enumerate(keys):
+            for index, key in enumerate(keys):
                 if key not in known:
-                    known[key] = _score(plugins, points[:, place].tolist())
+                    known[key] = _score(plugins, points[:, index].tolist())
             return list(map(known.__getitem__, keys))
 
 
 def _score(plugins: tuple[str, ...], points: list[int]) -> NodeScore:
-    total, *each = points
-    added, said = each[: len(plugins)], each[len(plugins) :]
-    return NodeScore(total, dict(zip(plugins, added, strict=True)), dict(zip(plugins, said, strict=True)))
+    total, *per_plugin = points
+    weighted, raw = per_plugin[: len(plugins)], per_plugin[len(plugins) :]
+    return NodeScore(total, dict(zip(plugins, weighted, strict=True)), dict(zip(plugins, raw, strict=True)))
 
 
 def record(decision: Decision, failure: Failure | None, known: KnownScores | None = None) -> DecisionRecord:
-    """The record of an attempt; `decision` must have been taken with details. Others with the same `known` share."""
+    """Return the record of a decision made with details. Records built with the same `known` share their scores."""
     return DecisionRecord(
         feasible=_feasible(decision, known or KnownScores()),
         infeasible=_infeasible(decision),
@@ -180,13 +181,13 @@ def record(decision: Decision, failure: Failure | None, known: KnownScores | Non
 
 
 def post_filter_record(outcome: PostFilterOutcome | None) -> PostFilterRecord | None:
-    """The record of what the PostFilter plugins did; None if they were not asked."""
+    """Return the record of the PostFilter result, or None if PostFilter did not run."""
     if outcome is None:
         return None
     result = outcome.result
     victims = () if result is None else result.victims
     candidates = () if result is None else _evictions(result.candidates)
-    ties = candidates  # most often all of them tie
+    ties = candidates  # usually all candidates tie
     if result is not None and len(result.ties) != len(candidates):
         ties = _evictions(result.ties)
     return PostFilterRecord(
@@ -203,17 +204,17 @@ def post_filter_record(outcome: PostFilterOutcome | None) -> PostFilterRecord | 
 
 
 def _evictions(evictions: Sequence[Eviction]) -> tuple[EvictionRecord, ...]:
-    """Their records, by node."""
+    """Return the records of preemption candidates, sorted by node name."""
     records = [eviction.memo.get(_RECORD) or _eviction(eviction) for eviction in evictions]
     records.sort(key=attrgetter("node"))
     return tuple(records)
 
 
 def _eviction(eviction: Eviction) -> EvictionRecord:
-    """Made once: the next attempts choose among mostly the same."""
-    made = EvictionRecord(eviction.node, tuple(pod.key for pod in eviction.victims), eviction.violations)
-    eviction.memo[_RECORD] = made
-    return made
+    """Build a candidate's record and memoize it, because later attempts see mostly the same candidates."""
+    built = EvictionRecord(eviction.node, tuple(pod.key for pod in eviction.victims), eviction.violations)
+    eviction.memo[_RECORD] = built
+    return built
 
 
 def _feasible(decision: Decision, known: KnownScores) -> dict[str, NodeScore]:
@@ -245,7 +246,7 @@ def _infeasible(decision: Decision) -> dict[str, NodeRejection]:
         rejection = NodeRejection(absent.plugin, str(absent.code), tuple(sorted(absent.reasons)), restricted)
         left_out = rejections.live & ~rejections.evaluated
         if restricted and decision.pre_filter.names is not None:
-            # The pod's nominated node is looked at wherever it is, but it is left out all the same.
+            # The nominated node is evaluated even if PreFilter excludes it, but it still counts as excluded.
             left_out |= rejections.live
             known = decision.cycle.state.nodes.rows
             left_out[[known[node] for node in decision.pre_filter.names if node in known]] = False

@@ -13,7 +13,7 @@ Steps: TypeAlias = "Generator[None, None, T]"
 
 
 def in_one_go(steps: Steps[T]) -> T:
-    """All steps, one right after the other; what came of them."""
+    """Run all steps without pausing, and return the result."""
     while True:
         try:
             next(steps)
@@ -23,7 +23,7 @@ def in_one_go(steps: Steps[T]) -> T:
 
 
 async def in_turns(steps: Steps[T]) -> T:
-    """All steps, with the event loop going on between them; what came of them."""
+    """Run all steps, yielding to the event loop between them, and return the result."""
     while True:
         try:
             next(steps)

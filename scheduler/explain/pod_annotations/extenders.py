@@ -40,7 +40,7 @@ class ExtenderResponses(msgspec.Struct, frozen=True):
 
     @property
     def size(self) -> int:
-        """How many names of nodes and pods it holds."""
+        """The number of node and pod names stored."""
         refused = sum(len(one.failed) + len(one.unresolvable) for one in self.refused.values())
         victims = (victims for nodes in self.preempted.values() for victims in nodes.values())
         return refused + sum(1 + len(one.uids) for one in victims)
@@ -50,53 +50,53 @@ NOTHING: Final = ExtenderResponses()
 
 
 def heard(calls: ExtenderCalls) -> ExtenderResponses:
-    """What to keep of an attempt's calls."""
+    """Return the responses to store from an attempt's extender calls."""
     return ExtenderResponses(calls.refused, calls.preempted) if calls.refused or calls.preempted else NOTHING
 
 
 class ExtenderResults:
-    """The values for one decision. `names` are those of the profile's extenders."""
+    """Builds the extender annotation values for one decision. `names` are the names of the profile's extenders."""
 
     def __init__(self, decision: Decision, names: Collection[str], heard: ExtenderResponses) -> None:
-        self._heard = heard
+        self._responses = heard
         self._columns = [column for column in decision.feasible.columns if column.plugin in names]
-        self._places = {name: place for place, name in enumerate(decision.feasible.names)}
+        self._indexes = {name: index for index, name in enumerate(decision.feasible.names)}
         bound = [step for step in decision.steps if step.point == BIND and step.code == _OK]
         self._bound = [step.plugin for step in bound if step.plugin in names]
 
     def __bool__(self) -> bool:
-        """Whether any extender said anything."""
-        return bool(self._heard.refused or self._heard.preempted or self._columns or self._bound)
+        """Return whether any extender responded."""
+        return bool(self._responses.refused or self._responses.preempted or self._columns or self._bound)
 
     def of_node(self, name: str) -> Iterator[object]:
-        """The parts of the values that are about one node, each once for an extender; a name stands for itself."""
-        for refused in self._heard.refused.values():
-            reasons = [of[name] for of in (refused.failed, refused.unresolvable) if name in of]
+        """Yield the fragments that one node adds to the values, per extender. A node that passed is just its name."""
+        for refused in self._responses.refused.values():
+            reasons = [failures[name] for failures in (refused.failed, refused.unresolvable) if name in failures]
             yield {name: "".join(reasons)} if reasons else name
-        if name in self._places:
+        if name in self._indexes:
             for column in self._columns:
-                yield {"Host": name, "Score": column.weighted[self._places[name]]}
-        for nodes in self._heard.preempted.values():
+                yield {"Host": name, "Score": column.weighted[self._indexes[name]]}
+        for nodes in self._responses.preempted.values():
             if name in nodes:
                 yield {name: _victims(nodes[name])}
 
     def values(self, nodes: Collection[str]) -> dict[str, object]:
-        """The values by key, with these nodes only; none at all where no extender was asked."""
+        """Return the values by annotation key, restricted to `nodes`; empty if no extender responded."""
         if not self:
             return {}
         chosen = set(nodes)
-        scored = [name for name in self._places if name in chosen]
+        scored = [name for name in self._indexes if name in chosen]
         return {
             FILTER: self._filtered(chosen),
             PRIORITIZE: {
-                column.plugin: [{"Host": name, "Score": column.weighted[self._places[name]]} for name in scored]
+                column.plugin: [{"Host": name, "Score": column.weighted[self._indexes[name]]} for name in scored]
                 for column in self._columns
             },
             PREEMPT: {
                 extender: {
                     "NodeNameToMetaVictims": {name: _victims(one) for name, one in found.items() if name in chosen}
                 }
-                for extender, found in self._heard.preempted.items()
+                for extender, found in self._responses.preempted.items()
             },
             EXTENDER_BIND: {extender: {"Error": ""} for extender in self._bound},
         }
@@ -104,18 +104,18 @@ class ExtenderResults:
     def _filtered(self, chosen: Collection[str]) -> dict[str, Any]:
         """Reconstruct the nodes each extender passed: the feasible ones, plus those later extenders rejected."""
         found: dict[str, Any] = {}
-        kept = [name for name in self._places if name in chosen]
-        for extender, refused in reversed(list(self._heard.refused.items())):
+        passed = [name for name in self._indexes if name in chosen]
+        for extender, refused in reversed(list(self._responses.refused.items())):
             failed = {name: reason for name, reason in refused.failed.items() if name in chosen}
             unresolvable = {name: reason for name, reason in refused.unresolvable.items() if name in chosen}
             found[extender] = {
                 "Nodes": None,
-                "NodeNames": kept,
+                "NodeNames": passed,
                 "FailedNodes": failed,
                 "FailedAndUnresolvableNodes": unresolvable,
                 "Error": "",
             }
-            kept = [*kept, *sorted({*failed, *unresolvable}.difference(kept))]
+            passed = [*passed, *sorted({*failed, *unresolvable}.difference(passed))]
         return found
 
 

@@ -39,31 +39,31 @@ if TYPE_CHECKING:
 PREFIX: Final = "kube-scheduler-simulator.sigs.k8s.io/"
 HISTORY: Final = PREFIX + "result-history"
 LEFT_OUT: Final = "explain.berth.dev/results-left-out"
-"""Not the simulator's: a sentence on the nodes that found no room, absent if all did."""
+"""Berth's own annotation, which says how many nodes were omitted for size. It is absent if none were."""
 
 LIMIT: Final = 200 << 10
-"""The bytes that these annotations may take together."""
+"""The maximum total size of these annotations, in bytes."""
 TOTAL_LIMIT: Final = 256 << 10
-"""The bytes that Kubernetes allows for keys and values of all annotations of an object."""
+"""Kubernetes' limit on the total size of an object's annotation keys and values, in bytes."""
 
 _OK: Final = str(Code.SUCCESS)
-_WAITS: Final = str(Code.WAIT)
-_NOT_NOW: Final = str(Code.UNSCHEDULABLE)
+_WAIT_CODE: Final = str(Code.WAIT)
+_UNSCHEDULABLE: Final = str(Code.UNSCHEDULABLE)
 
 _PASSED: Final = "passed"
 _SUCCESS: Final = "success"
 _WAIT: Final = "wait"
 _VICTIMS: Final = "preemption victim"
-_RESERVE: Final = 2 << 10
-"""Bytes for keys, brackets and the sentence of `LEFT_OUT`."""
-_BEST: Final = 3
-"""Of so many nodes that fit and one that does not, as long as there are both."""
+_RESERVED_BYTES: Final = 2 << 10
+"""Bytes reserved for keys, brackets and the `LEFT_OUT` message."""
+_FEASIBLE_PER_REJECTED: Final = 3
+"""The number of feasible nodes included for each rejected node, while both remain."""
 
 _Names = tuple[str, ...]
 
 
 class Plugins(msgspec.Struct, frozen=True):
-    """The names of a profile's plugins, in the order in which they are asked."""
+    """The names of a profile's plugins at each extension point, in call order."""
 
     pre_filter: _Names = ()
     filter: _Names = ()
@@ -75,7 +75,7 @@ class Plugins(msgspec.Struct, frozen=True):
 
 
 class _Node(msgspec.Struct):
-    """What there is to say of one node; None where a map does not have it."""
+    """One node's entries in the per-node annotations. A field is None if that annotation omits the node."""
 
     filter: dict[str, str]
     score: dict[str, str] | None = None
@@ -84,7 +84,7 @@ class _Node(msgspec.Struct):
 
 
 def plugins_of(profile: Profile) -> Plugins:
-    """The names of a profile's plugins."""
+    """Return the names of a profile's plugins."""
     points = (
         profile.pre_filter, profile.filter, profile.post_filter, profile.pre_score, profile.reserve, profile.permit,
         profile.extenders,
@@ -106,65 +106,70 @@ def to_annotations(
     annotations, and is empty if nothing fits. To fit, history is dropped first (oldest first), then nodes. The
     highest-scoring nodes stay, as do the rejected nodes that passed the most filters.
     """
-    others = sum(len(key.encode()) + len(text.encode()) for key, text in present.items() if not _ours(key))
-    room = min(limit, TOTAL_LIMIT - others) - _RESERVE
-    fixed = _without_nodes(decision, plugins)
+    others = sum(len(key.encode()) + len(text.encode()) for key, text in present.items() if not _is_result_key(key))
+    room = min(limit, TOTAL_LIMIT - others) - _RESERVED_BYTES
+    fixed = _fixed_annotations(decision, plugins)
     extenders = ExtenderResults(decision, plugins.extenders, heard)
-    fixed |= _texts(extenders.values(()))
-    # The result is written twice: by itself, and as the last one of the history.
-    room -= sum(_twice(key) + _twice(text) for key, text in fixed.items())
+    fixed |= _encode_all(extenders.values(()))
+    # The result is stored twice: as separate annotations, and as the last entry of the history.
+    room -= sum(_doubled_size(key) + _doubled_size(text) for key, text in fixed.items())
     if room < 0:
         return {}
     restricting = len(_restricting(decision))
     nodes: dict[str, _Node] = {}
     for name, node in _nodes(decision, plugins):
         parts = [part for part in (node.filter, node.score, node.final, node.post_filter) if part is not None]
-        needs = sum(_twice(name) + _twice(_text(part)) for part in parts) + restricting * (_twice(name) + 3)
-        needs += sum(_twice(_text(part)) for part in extenders.of_node(name))
+        needs = sum(_doubled_size(name) + _doubled_size(_encode(part)) for part in parts) + restricting * (
+            _doubled_size(name) + 3
+        )
+        needs += sum(_doubled_size(_encode(part)) for part in extenders.of_node(name))
         if needs > room:
             break
         nodes[name] = node
         room -= needs
-    result = fixed | _of_nodes(decision, nodes) | _texts(extenders.values(nodes))
-    total = len(decision.feasible.names) + sum(len(group.nodes) for group in _filtered(decision))
+    result = fixed | _node_annotations(decision, nodes) | _encode_all(extenders.values(nodes))
+    total = len(decision.feasible.names) + sum(len(group.nodes) for group in _filter_rejections(decision))
     left_out = total - len(nodes)
     stale = {PREFIX + key: None for key in EXTENDER_KEYS if PREFIX + key in present}
     return {
         **stale,
         **result,
         HISTORY: _history(present.get(HISTORY, ""), result, room),
-        LEFT_OUT: _sentence(left_out, total) if left_out else None,
+        LEFT_OUT: _omission_message(left_out, total) if left_out else None,
     }
 
 
-def _ours(key: str) -> bool:
+def _is_result_key(key: str) -> bool:
     return key.startswith(PREFIX) or key == LEFT_OUT
 
 
-def _without_nodes(decision: Decision, plugins: Plugins) -> dict[str, str]:
-    """The annotations that do not grow with the nodes."""
+def _fixed_annotations(decision: Decision, plugins: Plugins) -> dict[str, str]:
+    """Return the annotations whose size does not depend on the number of nodes."""
     steps = {step.point: step for step in decision.steps}
     reserve, permit = steps.get(RESERVE), steps.get(PERMIT)
     waits = permit.timeouts if permit is not None else {}
     permitted = {
-        plugin: text if plugin not in waits else _WAIT for plugin, text in _asked(plugins.permit, permit).items()
+        plugin: text if plugin not in waits else _WAIT
+        for plugin, text in _results_until_failure(plugins.permit, permit).items()
     }
     values: dict[str, object] = {
         "prefilter-result-status": _pre_filter_status(decision, plugins),
         "prescore-result": _pre_score(decision, plugins),
-        "reserve-result": _asked(plugins.reserve, reserve),
+        "reserve-result": _results_until_failure(plugins.reserve, reserve),
         "permit-result": permitted,
         "permit-result-timeout": {plugin: _duration(waits.get(plugin, 0.0)) for plugin in permitted},
-        "prebind-result": _each(decision, PRE_BIND),
+        "prebind-result": _results_by_plugin(decision, PRE_BIND),
         "bind-result": {
-            plugin: text for plugin, text in _each(decision, BIND).items() if plugin not in plugins.extenders
+            plugin: text
+            for plugin, text in _results_by_plugin(decision, BIND).items()
+            if plugin not in plugins.extenders
         },
     }
-    return {**_texts(values), PREFIX + "selected-node": decision.summary.node}
+    return {**_encode_all(values), PREFIX + "selected-node": decision.summary.node}
 
 
-def _of_nodes(decision: Decision, nodes: Mapping[str, _Node]) -> dict[str, str]:
-    """The annotations that grow with the nodes."""
+def _node_annotations(decision: Decision, nodes: Mapping[str, _Node]) -> dict[str, str]:
+    """Return the annotations that have an entry per node."""
     values: dict[str, object] = {
         "prefilter-result": {plugin: sorted(nodes) for plugin in _restricting(decision)},
         "filter-result": {name: node.filter for name, node in nodes.items()},
@@ -172,24 +177,24 @@ def _of_nodes(decision: Decision, nodes: Mapping[str, _Node]) -> dict[str, str]:
         "score-result": {name: node.score for name, node in nodes.items() if node.score is not None},
         "finalscore-result": {name: node.final for name, node in nodes.items() if node.final is not None},
     }
-    return _texts(values)
+    return _encode_all(values)
 
 
-def _texts(values: Mapping[str, object]) -> dict[str, str]:
-    return {PREFIX + name: _text(value) for name, value in values.items()}
+def _encode_all(values: Mapping[str, object]) -> dict[str, str]:
+    return {PREFIX + name: _encode(value) for name, value in values.items()}
 
 
 def _pre_filter_status(decision: Decision, plugins: Plugins) -> dict[str, str]:
-    """A plugin that has nothing to do for the pod has an empty status; those behind one that ends it are not asked."""
+    """Return each PreFilter plugin's status: "" for Skip. Plugins after an unresolvable rejection did not run."""
     step = _step(decision, PRE_FILTER)
     if step is None:
         return {}
-    refusal = _refusal(decision)
+    refusal = _pre_filter_rejection(decision)
     found: dict[str, str] = {}
     for plugin in plugins.pre_filter:
         if refusal is not None and plugin == refusal.plugin:
             found[plugin] = ", ".join(refusal.reasons)
-            if refusal.code != _NOT_NOW:
+            if refusal.code != _UNSCHEDULABLE:
                 break
         else:
             found[plugin] = "" if plugin in decision.skipped_filters else _SUCCESS
@@ -202,18 +207,18 @@ def _pre_score(decision: Decision, plugins: Plugins) -> dict[str, str]:
     return {plugin: "" if plugin in decision.skipped_scores else _SUCCESS for plugin in plugins.pre_score}
 
 
-def _asked(plugins: Sequence[str], step: Step | None) -> dict[str, str]:
-    """What the plugins of a step said that ends with the first one that does not agree."""
+def _results_until_failure(plugins: Sequence[str], step: Step | None) -> dict[str, str]:
+    """Return each plugin's result at an extension point that stops at the first failure."""
     if step is None:
         return {}
-    if step.code in (_OK, _WAITS) or step.plugin not in plugins:
+    if step.code in (_OK, _WAIT_CODE) or step.plugin not in plugins:
         return dict.fromkeys(plugins, _SUCCESS)
     before = plugins[: plugins.index(step.plugin)]
     return {**dict.fromkeys(before, _SUCCESS), step.plugin: step.error}
 
 
-def _each(decision: Decision, point: str) -> dict[str, str]:
-    """What plugins said whose steps are noted one by one."""
+def _results_by_plugin(decision: Decision, point: str) -> dict[str, str]:
+    """Return each plugin's result at an extension point that records one step per plugin."""
     steps = [step for step in decision.steps if step.point == point and step.plugin]
     return {step.plugin: _SUCCESS if step.code == _OK else step.error for step in steps}
 
@@ -222,7 +227,7 @@ def _step(decision: Decision, point: str) -> Step | None:
     return next((step for step in decision.steps if step.point == point), None)
 
 
-def _refusal(decision: Decision) -> Rejected | None:
+def _pre_filter_rejection(decision: Decision) -> Rejected | None:
     """Return PreFilter's rejection of the pod on all nodes, or None."""
     step = _step(decision, PRE_FILTER)
     refused = step is not None and step.code != _OK
@@ -230,76 +235,76 @@ def _refusal(decision: Decision) -> Rejected | None:
 
 
 def _restricting(decision: Decision) -> set[str]:
-    """The PreFilter plugins that left nodes out."""
+    """Return the PreFilter plugins that excluded nodes."""
     return {plugin for group in decision.rejected if group.left_out for plugin in group.plugin.split(",")}
 
 
-def _filtered(decision: Decision) -> list[Rejected]:
-    """The nodes that filters were asked about in vain."""
-    if _refusal(decision) is not None:
+def _filter_rejections(decision: Decision) -> list[Rejected]:
+    """Return the groups of nodes that were evaluated and rejected, as opposed to excluded by PreFilter."""
+    if _pre_filter_rejection(decision) is not None:
         return []
     return [group for group in decision.rejected if not group.left_out]
 
 
 def _nodes(decision: Decision, plugins: Plugins) -> Iterator[tuple[str, _Node]]:
-    """The nodes that filters were asked about, those that matter most first."""
+    """Yield the evaluated nodes, most relevant first, interleaving feasible and rejected ones."""
     filters = [plugin for plugin in plugins.filter if plugin not in decision.skipped_filters]
-    fits, misfits = _fitting(decision, filters, plugins), _misfits(decision, filters, plugins)
+    feasible, rejected = _feasible_nodes(decision, filters, plugins), _rejected_nodes(decision, filters, plugins)
     while True:
-        some = [node for _, node in zip(range(_BEST), fits, strict=False)]
-        some += [node for _, node in zip(range(1), misfits, strict=False)]
-        if not some:
+        batch = [node for _, node in zip(range(_FEASIBLE_PER_REJECTED), feasible, strict=False)]
+        batch += [node for _, node in zip(range(1), rejected, strict=False)]
+        if not batch:
             return
-        yield from some
+        yield from batch
 
 
-def _fitting(decision: Decision, filters: Sequence[str], plugins: Plugins) -> Iterator[tuple[str, _Node]]:
+def _feasible_nodes(decision: Decision, filters: Sequence[str], plugins: Plugins) -> Iterator[tuple[str, _Node]]:
     columns = [column for column in decision.feasible.columns if column.plugin not in plugins.extenders]
-    for place, name in enumerate(decision.feasible.names):
+    for index, name in enumerate(decision.feasible.names):
         node = _Node(dict.fromkeys(filters, _PASSED))
         if columns:
-            node.score = {column.plugin: str(column.raw[place]) for column in columns}
-            node.final = {column.plugin: str(column.weighted[place]) for column in columns}
+            node.score = {column.plugin: str(column.raw[index]) for column in columns}
+            node.final = {column.plugin: str(column.weighted[index]) for column in columns}
         yield name, node
 
 
-def _misfits(decision: Decision, filters: Sequence[str], plugins: Plugins) -> Iterator[tuple[str, _Node]]:
-    """Those first that passed more filters than the others."""
+def _rejected_nodes(decision: Decision, filters: Sequence[str], plugins: Plugins) -> Iterator[tuple[str, _Node]]:
+    """Yield the rejected nodes, starting with those that passed the most filters."""
 
     def passed(group: Rejected) -> int:
         return filters.index(group.plugin) if group.plugin in filters else len(filters)
 
-    made_room = decision.post_filter
-    nominated = "" if made_room is None else made_room.nominated_node or ""
-    for group in sorted(_filtered(decision), key=lambda group: -passed(group)):
+    post_filter = decision.post_filter
+    nominated = "" if post_filter is None else post_filter.nominated_node or ""
+    for group in sorted(_filter_rejections(decision), key=lambda group: -passed(group)):
         verdicts = dict.fromkeys(filters[: passed(group)], _PASSED)
-        if group.plugin:  # an extender's refusal is no plugin's
+        if group.plugin:  # an extender's rejection has no plugin name
             verdicts[group.plugin] = ", ".join(group.reasons)
         for name in group.nodes:
             node = _Node(verdicts)
-            if made_room is not None:
-                node.post_filter = {_made_room(decision, plugins): _VICTIMS} if name == nominated else {}
+            if post_filter is not None:
+                node.post_filter = {_nominating_plugin(decision, plugins): _VICTIMS} if name == nominated else {}
             yield name, node
 
 
-def _made_room(decision: Decision, plugins: Plugins) -> str:
-    """The PostFilter plugin that nominated a node: the one that was asked, or else the last there is."""
+def _nominating_plugin(decision: Decision, plugins: Plugins) -> str:
+    """Return the PostFilter plugin that nominated a node: the one recorded in the step, or else the last one."""
     step = _step(decision, POST_FILTER)
     return step.plugin if step is not None and step.plugin else plugins.post_filter[-1]
 
 
-def _history(former: str, result: Mapping[str, str], room: int) -> str:
-    """The former results as far as there is room, the newest of them, and then this one."""
+def _history(previous: str, result: Mapping[str, str], room: int) -> str:
+    """Return the history annotation: the newest previous results that fit in `room` bytes, followed by `result`."""
     kept = [result]
-    for one in reversed(_results(former)):
-        room -= len(_text(one).encode()) + 1
+    for entry in reversed(_parse_history(previous)):
+        room -= len(_encode(entry).encode()) + 1
         if room < 0:
             break
-        kept.insert(0, one)
-    return _text(kept)
+        kept.insert(0, entry)
+    return _encode(kept)
 
 
-def _results(text: str) -> list[dict[str, str]]:
+def _parse_history(text: str) -> list[dict[str, str]]:
     """Return the entries of a history annotation, or none if it is malformed: any client may have written it."""
     try:
         return msgspec.json.decode(text, type=list[dict[str, str]])
@@ -307,14 +312,14 @@ def _results(text: str) -> list[dict[str, str]]:
         return []
 
 
-def _sentence(left_out: int, total: int) -> str:
+def _omission_message(left_out: int, total: int) -> str:
     return (
         f"{left_out} of {total} nodes are omitted to fit the size limit: the best and the nearest ones "
         "are kept; berth explain pod shows all"
     )
 
 
-def _text(value: Any) -> str:
+def _encode(value: Any) -> str:
     return msgspec.json.encode(value, order="sorted").decode()
 
 
@@ -322,6 +327,6 @@ def _duration(seconds: float) -> str:
     return str(Duration(round(seconds * 1e9)))
 
 
-def _twice(text: str) -> int:
-    """The bytes of a text by itself and within a JSON text, with quotation marks, and a comma to spare."""
+def _doubled_size(text: str) -> int:
+    """Return the bytes that a string takes once raw and once JSON-encoded, plus 3 for quotes and a comma."""
     return len(text.encode()) + len(msgspec.json.encode(text)) + 3

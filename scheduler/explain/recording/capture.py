@@ -29,18 +29,18 @@ if TYPE_CHECKING:
 
     Vector = npt.NDArray[Any]
 
-_OBJECT: Final = 300
-_ENTRY: Final = 96
+_DETAILS_BYTES: Final = 300
+_ENTRY_BYTES: Final = 96
 
 
 def details(attempt: Attempted, decision: Decision, ledger: Ledger, packer: Packer) -> Details:
-    """Keep the nodes of a decision that was just taken."""
+    """Capture the per-node results of a decision that was just made."""
     cycle, rejections, profile = attempt.cycle, decision.rejections, attempt.profile
     nodes = cycle.state.nodes
     evaluated: Vector | None = rejections.evaluated
     feasible: Vector | None = None
     overrides = dict(rejections.overrides) if rejections.overrides else None
-    size = _OBJECT
+    size = _DETAILS_BYTES
     if evaluated is rejections.live:
         evaluated = None
     else:
@@ -50,7 +50,7 @@ def details(attempt: Attempted, decision: Decision, ledger: Ledger, packer: Pack
         feasible = decision.feasible.astype(np.int32)
         size += memory_of(feasible)
     if overrides is not None:
-        size += _ENTRY * len(overrides)
+        size += _ENTRY_BYTES * len(overrides)
     cache = profile.caches.of(cycle.shape) if rejections.verdicts or decision.scored else None
     verdicts = [] if cache is None else _verdicts(attempt, rejections, cache, ledger, packer)
     plan: ScorePlan | None = None
@@ -62,9 +62,9 @@ def details(attempt: Attempted, decision: Decision, ledger: Ledger, packer: Pack
         trace = cycle.trace
         assert trace is not None
         if trace.scores or trace.given or plan.loose:
-            made = _made(attempt, decision, plan, cache, ledger, packer)
+            made = _cycle_scores(attempt, decision, plan, cache, ledger, packer)
             for scores in made:
-                size += _ENTRY + held_by(scores[3])
+                size += _ENTRY_BYTES + held_by(scores[3])
     return Details(
         nodes.names.hold(ledger),
         cycle.nodes.size,
@@ -80,12 +80,12 @@ def details(attempt: Attempted, decision: Decision, ledger: Ledger, packer: Pack
         plan,
         versions,
         made,
-        size + _ENTRY * len(verdicts) + 8 * len(versions),
+        size + _ENTRY_BYTES * len(verdicts) + 8 * len(versions),
     )
 
 
 def held_by(normalizer: Normalizer) -> int:
-    """The bytes of the arrays that a function holds on to as its arguments."""
+    """Return the size in bytes of the arrays bound as a normalizer's arguments."""
     arguments = getattr(normalizer, "args", ())
     return sum(memory_of(argument) for argument in arguments if isinstance(argument, np.ndarray))
 
@@ -99,16 +99,16 @@ def _verdicts(
         name = plugin.name
         rows = cache.filter_cache(name)
         if rows is not None and rows.vector is codes:
-            found.append((name, rows.words(partial(_worded, plugin, cycle)), rows.hold(ledger)))
+            found.append((name, rows.words(partial(_status_of, plugin, cycle)), rows.hold(ledger)))
             continue
         present = codes_in(codes)
         if present:
-            words = {code: _worded(plugin, cycle, code) for code in present}
-            found.append((name, words, packer.pack((id(cycle.shape.shared), name), codes)))
+            statuses = {code: _status_of(plugin, cycle, code) for code in present}
+            found.append((name, statuses, packer.pack((id(cycle.shape.shared), name), codes)))
     return found
 
 
-def _worded(plugin: FilterPlugin, cycle: Cycle, code: int) -> Status:
+def _status_of(plugin: FilterPlugin, cycle: Cycle, code: int) -> Status:
     return plugin.status(cycle, code).by(plugin.name)
 
 
@@ -141,7 +141,7 @@ def _new_plan(attempt: Attempted, skipped: frozenset[str], given: tuple[str, ...
     return ScorePlan(tuple(plugin.name for plugin, _ in active), tuple(kept), tuple(rows), tuple(loose))
 
 
-def _made(
+def _cycle_scores(
     attempt: Attempted, decision: Decision, plan: ScorePlan, cache: ShapeCache, ledger: Ledger, packer: Packer
 ) -> list[MadeScores]:
     cycle, trace = attempt.cycle, attempt.cycle.trace
@@ -151,10 +151,10 @@ def _made(
     for plugin, weight, raw, weighted in trace.scores:
         name = plugin.name
         normalizer = plugin.normalizer(cycle) if plugin.normalizes else None
-        kept = None
+        packed_weighted = None
         if plugin.normalizes and normalizer is None:
-            kept = packer.pack((shape, f"{name}/weighted"), weighted)
-        found.append((name, weight, packer.pack((shape, name), raw), normalizer, kept))
+            packed_weighted = packer.pack((shape, f"{name}/weighted"), weighted)
+        found.append((name, weight, packer.pack((shape, name), raw), normalizer, packed_weighted))
     for plugin, weight in plan.loose:
         raw = cache.raw_scores(plugin, cycle)[decision.feasible]
         weighted = plugin.normalize(cycle, raw) * weight

@@ -10,11 +10,11 @@ if TYPE_CHECKING:
 
 
 class Records(Protocol):
-    """The last attempts, and the last attempt of every pending pod. `id`s grow with time."""
+    """The most recent attempts, plus the last attempt of every pending pod. Record ids increase with time."""
 
     @property
     def bytes(self) -> int:
-        """The memory that the records take."""
+        """The memory used by the records, in bytes."""
 
     def __len__(self) -> int:
         """Return the number of stored records."""

@@ -14,19 +14,19 @@ if TYPE_CHECKING:
 
 Vector = npt.NDArray[Any]
 
-_BYTE: Final = 256
-_SHARE: Final = 8
-"""A difference in more than one place in so many is not worth more than the vector."""
-_SHORTEST: Final = 256
+_UINT8_LIMIT: Final = 256
+_DELTA_RATIO: Final = 8
+"""A delta is stored only if at most one in this many elements differs."""
+_MIN_DELTA_LENGTH: Final = 256
 """Shorter vectors are stored in full."""
-_OBJECT: Final = 80
-_PATIENCE: Final = 4
-"""After so many vectors without a likeness to the one before only every so many-th is compared."""
-_AGAIN: Final = 16
+_OBJECT_BYTES: Final = 80
+_MAX_MISSES: Final = 4
+"""After this many consecutive vectors were stored in full, a delta is tried only every `_RETRY_INTERVAL` vectors."""
+_RETRY_INTERVAL: Final = 16
 
 
 class Packed:
-    """A vector of integers: whole, or as what differs from another one."""
+    """An integer vector, stored in full or as a delta against another vector."""
 
     __slots__ = ("_base", "_cost", "_ledger", "_places", "_values", "length")
 
@@ -38,16 +38,16 @@ class Packed:
         self._base = base
         self._places = places
         self._ledger = ledger
-        self._cost = _OBJECT + memory_of(values) + (0 if places is None else memory_of(places))
+        self._cost = _OBJECT_BYTES + memory_of(values) + (0 if places is None else memory_of(places))
         ledger.bytes += self._cost
 
     def restore(self) -> npt.NDArray[np.int64]:
-        """The vector, in an array of its own."""
+        """Return the vector as a new array."""
         if self._base is None:
             return self._values.astype(np.int64)
-        whole = self._base.restore()
-        whole[self._places] = self._values
-        return whole
+        restored = self._base.restore()
+        restored[self._places] = self._values
+        return restored
 
     @property
     def is_base(self) -> bool:
@@ -55,12 +55,12 @@ class Packed:
         return self._base is None
 
     def difference(self, values: Vector) -> Packed | None:
-        """A vector as what differs from this one; None where that is worth nothing, or this is no base."""
+        """Return `values` as a delta against this vector, or None if that saves too little or this is not a base."""
         own = self._values
         if self._base is not None or len(values) != self.length or own.dtype != values.dtype:
             return None
         places = np.flatnonzero(values != own)
-        if len(places) * _SHARE > self.length:
+        if len(places) * _DELTA_RATIO > self.length:
             return None
         return Packed(self.length, values[places], self._ledger, self, places.astype(np.int32))
 
@@ -69,9 +69,9 @@ class Packed:
 
 
 def pack(vector: Vector, ledger: Ledger, before: Packed | None = None) -> Packed:
-    """Keep a vector, which must not be changed afterwards; `before` may differ from it in a few places only."""
-    values = _bytes(vector)
-    if before is not None and len(vector) >= _SHORTEST:
+    """Pack a vector, as a delta against `before` if few elements differ. The caller must not modify it afterwards."""
+    values = _compact(vector)
+    if before is not None and len(vector) >= _MIN_DELTA_LENGTH:
         if not before.is_base:
             before = before._base
         found = before.difference(values) if before is not None else None
@@ -80,9 +80,9 @@ def pack(vector: Vector, ledger: Ledger, before: Packed | None = None) -> Packed
     return Packed(len(vector), values, ledger)
 
 
-def _bytes(vector: Vector) -> Vector:
-    """The same numbers in bytes, where they are small; negative ones show as very large."""
-    if vector.dtype == np.int64 and len(vector) and np.maximum.reduce(vector.view(np.uint64)) < _BYTE:
+def _compact(vector: Vector) -> Vector:
+    """Return the vector in a narrow dtype. Negative values fail the uint8 test: they are huge when unsigned."""
+    if vector.dtype == np.int64 and len(vector) and np.maximum.reduce(vector.view(np.uint64)) < _UINT8_LIMIT:
         vector = vector.astype(np.uint8)
     elif vector.dtype != np.uint8:
         return shrunk(vector)
@@ -97,27 +97,27 @@ class Packer:
     def __init__(self, ledger: Ledger, limit: int = 256) -> None:
         self._ledger = ledger
         self._limit = limit
-        self._before: dict[tuple[int, str], Packed] = {}
-        self._in_vain: dict[tuple[int, str], int] = {}
-        """How many vectors of a kind in a row had too little in common with the one before."""
+        self._bases: dict[tuple[int, str], Packed] = {}
+        self._misses: dict[tuple[int, str], int] = {}
+        """The number of consecutive vectors of each kind that were stored in full."""
 
     def pack(self, like: tuple[int, str], vector: Vector) -> Packed:
-        """Keep a vector; `like` names those that it may differ from in a few places only."""
-        in_vain = self._in_vain.get(like, 0)
-        before = self._before.get(like) if in_vain < _PATIENCE or in_vain % _AGAIN == 0 else None
+        """Pack a vector. Vectors with the same `like` key are expected to differ in few elements."""
+        misses = self._misses.get(like, 0)
+        before = self._bases.get(like) if misses < _MAX_MISSES or misses % _RETRY_INTERVAL == 0 else None
         packed = pack(vector, self._ledger, before)
         if packed.is_base:
-            self._in_vain[like] = in_vain + 1
-            self._before.pop(like, None)
-            self._before[like] = packed
-            if len(self._before) > self._limit:
-                oldest = next(iter(self._before))
-                del self._before[oldest], self._in_vain[oldest]
-        elif in_vain:
-            self._in_vain[like] = 0
+            self._misses[like] = misses + 1
+            self._bases.pop(like, None)
+            self._bases[like] = packed
+            if len(self._bases) > self._limit:
+                oldest = next(iter(self._bases))
+                del self._bases[oldest], self._misses[oldest]
+        elif misses:
+            self._misses[like] = 0
         return packed
 
     def clear(self) -> None:
-        """Forget what vectors differed from."""
-        self._before.clear()
-        self._in_vain.clear()
+        """Drop the base vectors, so that the next vectors are stored in full."""
+        self._bases.clear()
+        self._misses.clear()

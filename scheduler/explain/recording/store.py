@@ -37,22 +37,22 @@ class RecordStore:
         self._clock = clock
         self._ledger = Ledger()
         self._packer = Packer(self._ledger)
-        self._own = 0
-        self._next = 1
+        self._own_bytes = 0
+        self._next_id = 1
         self._ring: deque[Record] = deque()
-        self._bare = 0
-        """How many records at the beginning of the ring have no details any more."""
+        self._stripped = 0
+        """The number of records at the start of the ring whose details were dropped."""
         self._latest: dict[tuple[str, str], Record] = {}
         self._outside: OrderedDict[tuple[str, str], Record] = OrderedDict()
-        """The last attempts of waiting pods that are no longer in the ring."""
+        """The last attempts of pending pods that have left the ring."""
         self._detailed_outside: OrderedDict[tuple[str, str], Record] = OrderedDict()
         """The subset that still has nodes and scores."""
         self._profiles: dict[str, Profile] = {}
-        self._waits: Callable[[str], bool] = lambda _uid: False
+        self._is_pending: Callable[[str], bool] = lambda _uid: False
 
     def watch(self, scheduler: Scheduler) -> None:
         """Use this scheduler to look up pending pods, and report the store's size in its metrics."""
-        self._waits = lambda uid: scheduler.unscheduled.get(uid) is not None
+        self._is_pending = lambda uid: scheduler.unscheduled.get(uid) is not None
         scheduler.metrics.decision_records.read(lambda: {(): len(self)})
         scheduler.metrics.decision_records_bytes.read(lambda: {(): self.bytes})
 
@@ -60,8 +60,8 @@ class RecordStore:
 
     @property
     def bytes(self) -> int:
-        """The memory that the records take."""
-        return self._own + self._ledger.bytes
+        """The memory used by the records, in bytes."""
+        return self._own_bytes + self._ledger.bytes
 
     def __len__(self) -> int:
         """Return the number of stored records."""
@@ -77,7 +77,7 @@ class RecordStore:
         result: str = "",
         plugin: str = "",
     ) -> SummaryPage:
-        """The newest attempts with an id below `before`; see `Records.recent`."""
+        """Return the newest attempts with an id below `before`; see `Records.recent`."""
         found: list[Record] = []
         for record in self._newest_first(before):
             if (
@@ -108,8 +108,8 @@ class RecordStore:
 
     def _find(self, number: int) -> Record | None:
         if self._ring and number >= (first := self._ring[0].id):
-            place = number - first
-            return self._ring[place] if place < len(self._ring) else None
+            index = number - first
+            return self._ring[index] if index < len(self._ring) else None
         return next((record for record in self._outside.values() if record.id == number), None)
 
     def _newest_first(self, before: int | None) -> Iterator[Record]:
@@ -122,26 +122,26 @@ class RecordStore:
     # writing
 
     def attempted(self, attempt: Attempted) -> None:
-        """Keep a record of an attempt that has just come to its decision."""
+        """Record a decided attempt."""
         decision, trace, profile = attempt.decision, attempt.cycle.trace, attempt.profile
         assert trace is not None
-        kept: Details | None = None
+        captured: Details | None = None
         if decision is not None:
             trace.begin_with(decision.timings)
             if decision.begun:
                 if self._profiles.get(profile.name) is not profile:
                     self._change_profile(profile)
-                kept = details(attempt, decision, self._ledger, self._packer)
-                self._own += kept.bytes
+                captured = details(attempt, decision, self._ledger, self._packer)
+                self._own_bytes += captured.bytes
             trace.forget_scores()
         pod = attempt.cycle.pod
         key = (pod.namespace, pod.name)
         previous = self._latest.get(key)
-        record = Record(self._next, self._clock(), attempt, kept)
+        record = Record(self._next_id, self._clock(), attempt, captured)
         if attempt.failure is not None:
             trace.end((attempt.failure.rejected, attempt.failure.message))
-        self._next += 1
-        self._own += record.bytes
+        self._next_id += 1
+        self._own_bytes += record.bytes
         self._latest[key] = record
         if previous is not None and self._outside.pop(key, None) is not None:
             self._drop(previous)
@@ -159,12 +159,12 @@ class RecordStore:
             former.caches.close()
 
     def _evict(self) -> None:
-        """The oldest record goes, unless its pod waits and was not tried since: then it stays beside the others."""
+        """Evict the oldest record from the ring. If it is a pending pod's latest attempt, keep it outside the ring."""
         record = self._ring.popleft()
-        self._bare = max(self._bare - 1, 0)
+        self._stripped = max(self._stripped - 1, 0)
         key = record.key
         if self._latest.get(key) is record:
-            if self._waits(record.uid):
+            if self._is_pending(record.uid):
                 self._outside[key] = record
                 if record.details is not None:
                     self._detailed_outside[key] = record
@@ -177,7 +177,7 @@ class RecordStore:
         """Check the two oldest records of pending pods: evict each or move it to the end, so that all get checked."""
         for _ in range(min(2, len(self._outside))):
             key, record = self._outside.popitem(last=False)
-            if self._waits(record.uid):
+            if self._is_pending(record.uid):
                 self._outside[key] = record
             else:
                 del self._latest[key]
@@ -186,31 +186,31 @@ class RecordStore:
     def _drop(self, record: Record) -> None:
         if self._detailed_outside.get(record.key) is record:
             del self._detailed_outside[record.key]
-        self._own -= record.bytes
+        self._own_bytes -= record.bytes
         if record.details is not None:
-            self._own -= record.details.bytes
+            self._own_bytes -= record.details.bytes
             record.details = None
 
     def _shrink(self) -> None:
-        """Let go of what is oldest until the rest fits."""
+        """Strip or evict the oldest records until the store is within its memory limit."""
         while self.bytes > self._max_bytes:
             if self._detailed_outside:
-                self._shed(self._detailed_outside.popitem(last=False)[1])
-            elif self._bare and self._ring and self._bare * self._ring[0].bytes > self._max_bytes // 2:
+                self._strip(self._detailed_outside.popitem(last=False)[1])
+            elif self._stripped and self._ring and self._stripped * self._ring[0].bytes > self._max_bytes // 2:
                 self._evict()
-            elif self._bare < len(self._ring):
-                self._shed(self._ring[self._bare])
-                self._bare += 1
-                if self._bare == len(self._ring):
+            elif self._stripped < len(self._ring):
+                self._strip(self._ring[self._stripped])
+                self._stripped += 1
+                if self._stripped == len(self._ring):
                     self._packer.clear()
             elif len(self._ring) > 1:
                 self._evict()
             else:
                 return
 
-    def _shed(self, record: Record) -> None:
+    def _strip(self, record: Record) -> None:
         if record.details is not None:
-            self._own -= record.details.bytes
+            self._own_bytes -= record.details.bytes
             record.details = None
             record.shed = True
 

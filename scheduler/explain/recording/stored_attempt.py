@@ -22,16 +22,17 @@ if TYPE_CHECKING:
 
 FORGOTTEN: Final = "nodes and scores were dropped to stay within the memory limit"
 
-_BASE: Final = 1400
-"""Bytes of a record itself, its trace and the history of its pod, by measurement."""
-_EVICTION: Final = 200
-_VICTIM: Final = 80
+_RECORD_BYTES: Final = 1400
+"""The measured size in bytes of a record, its trace and its pod's queue history."""
+_EVICTION_BYTES: Final = 200
+_VICTIM_BYTES: Final = 80
 
 
 class Record:
-    """One attempt. `details` are None where it did not come as far as to look at nodes, or were `shed`.
+    """One stored attempt.
 
-    `bytes` is what this takes, without its details.
+    `details` is None if the attempt ended before evaluating nodes, or if they were dropped to save memory (`shed`).
+    `bytes` is the record's size without its details.
     """
 
     __slots__ = (
@@ -86,14 +87,14 @@ class Record:
         if decision is None:
             self.evaluated = self.feasible = 0
             self.nominated_path = False
-            self.skipped_filters = self.skipped_scores = _NOBODY
+            self.skipped_filters = self.skipped_scores = _NO_PLUGINS
         else:
             self.evaluated = decision.evaluated
             self.feasible = len(decision.feasible)
             self.nominated_path = decision.nominated
             self.skipped_filters = decision.pre_filter.skipped
             self.skipped_scores = decision.pre_score_skipped
-        self.bytes = _BASE
+        self.bytes = _RECORD_BYTES
         if failure is not None:
             self.bytes += len(failure.message)
         if cycle.post_filter is not None:
@@ -104,7 +105,7 @@ class Record:
 
     @property
     def key(self) -> tuple[str, str]:
-        """Namespace and name of the pod."""
+        """The pod's namespace and name."""
         return self.namespace, self.name
 
     @property
@@ -119,7 +120,7 @@ class Record:
 
     @property
     def message(self) -> str:
-        """How it failed, "" if it did not."""
+        """The failure message, or "" if the attempt has not failed."""
         if self.failure is not None:
             return self.failure.message
         return self.trace.failure[1] if self.trace.failure is not None else ""
@@ -132,7 +133,7 @@ class Record:
         return plugin in failure.unschedulable_plugins or plugin in failure.pending_plugins
 
     def summary(self) -> Summary:
-        """The attempt in a line."""
+        """Return the attempt's summary."""
         return Summary(
             id=self.id,
             time=format_time(self.time),
@@ -151,7 +152,7 @@ class Record:
         )
 
     def view(self) -> Decision:
-        """The attempt, whole."""
+        """Return the attempt's full view."""
         summary = self.summary()
         nodes = Decision(summary=summary) if self.details is None else of_picture(self.details.restore(), summary)
         return replace(
@@ -177,20 +178,24 @@ class Record:
         )
 
 
-_NOBODY: Final[frozenset[str]] = frozenset()
-_VICTIMS: Final = attrgetter("victims")
+_NO_PLUGINS: Final[frozenset[str]] = frozenset()
+_get_victims: Final = attrgetter("victims")
 
 
-def _size_of(made_room: PostFilterRecord | None) -> int:
-    if made_room is None:
+def _size_of(post_filter: PostFilterRecord | None) -> int:
+    if post_filter is None:
         return 0
-    evictions = (*made_room.candidates, *made_room.ties)
-    victims = sum(map(len, map(_VICTIMS, evictions)))
-    return len(made_room.message) + _EVICTION * len(evictions) + _VICTIM * (victims + len(made_room.victims))
+    evictions = (*post_filter.candidates, *post_filter.ties)
+    victims = sum(map(len, map(_get_victims, evictions)))
+    return (
+        len(post_filter.message)
+        + _EVICTION_BYTES * len(evictions)
+        + _VICTIM_BYTES * (victims + len(post_filter.victims))
+    )
 
 
 def _reserved(attempt: Attempted) -> ReservationRecord | None:
-    """What is held for the pod's volumes."""
+    """Return the pod's volume reservation, or None if the attempt failed."""
     volumes: dict[str, str] = {}
     for plugin in attempt.profile.reserve:
         if isinstance(plugin, VolumePlanner):

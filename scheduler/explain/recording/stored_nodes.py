@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     Normalizer = Callable[[Scores], Scores] | None
 
 StoredVerdicts: TypeAlias = "tuple[str, Mapping[int, Status], Source]"
-"""A filter's name, what its codes mean, and the codes over rows."""
+"""A filter plugin's name, the status for each of its codes, and its code for each row."""
 
 MadeScores: TypeAlias = "tuple[str, int, Packed, Normalizer, Packed | None]"
 """Scores computed for one cycle: plugin, weight, raw scores of the feasible nodes, normalizer, and the weighted scores
@@ -53,15 +53,15 @@ class ScorePlan(msgspec.Struct, frozen=True):
     loose: tuple[tuple[ScorePlugin, int], ...]
 
 
-class _Worded:
-    """Stands in for a filter whose cycle is over."""
+class _StoredFilter:
+    """Replaces a filter plugin after its cycle has ended, returning the statuses that were stored."""
 
-    def __init__(self, name: str, words: Mapping[int, Status]) -> None:
+    def __init__(self, name: str, statuses: Mapping[int, Status]) -> None:
         self.name = name
-        self._words = words
+        self._statuses = statuses
 
     def status(self, _cycle: object, code: int) -> Status:
-        return self._words[code]
+        return self._statuses[code]
 
 
 class Details(msgspec.Struct, gc=False, eq=False):
@@ -89,7 +89,7 @@ class Details(msgspec.Struct, gc=False, eq=False):
     bytes: int
 
     def restore(self) -> Picture:
-        """The nodes as they were."""
+        """Rebuild the decision's per-node results."""
         names = self.names.restore()[: self.size]
         live = np.array([name is not None for name in names.tolist()], np.bool_)
         rejections = self._rejections(live)
@@ -123,15 +123,15 @@ class Details(msgspec.Struct, gc=False, eq=False):
         if self.evaluated is not None:
             evaluated = np.unpackbits(self.evaluated, count=self.size).astype(np.bool_)
         verdicts: list[tuple[FilterPlugin, Any]] = []
-        for name, words, codes in self.verdicts:
-            plugin: Any = _Worded(name, words)
+        for name, statuses, codes in self.verdicts:
+            plugin: Any = _StoredFilter(name, statuses)
             verdicts.append((plugin, codes.restore()[: self.size]))
         rejections = Rejections.of(live, evaluated, verdicts, self.overrides or {})
         rejections.absent = self.absent
         return rejections
 
     def _scores(self, feasible: npt.NDArray[np.intp]) -> list[PluginScores]:
-        """In the order in which they are added up."""
+        """Return each plugin's scores, in the order in which they are summed."""
         if self.plan is None:
             return []
         kept: dict[str, PluginScores] = {}

@@ -6,22 +6,22 @@ from typing import Final
 
 from scheduler.api.times import parse_time
 
-_STEPS: Final = ((86_400, "d", 3_600, "h"), (3_600, "h", 60, "m"), (60, "m", 1, "s"))
-_SHOWN_ALONE: Final = 10
+_UNITS: Final = ((86_400, "d", 3_600, "h"), (3_600, "h", 60, "m"), (60, "m", 1, "s"))
+_SINGLE_UNIT_FROM: Final = 10
 
 
 def seconds_between(earlier: str, later: str) -> float:
-    """Seconds from one RFC 3339 time to another."""
+    """Return the seconds from one RFC 3339 time to another."""
     return parse_time(later) - parse_time(earlier)
 
 
 def age(earlier: str, now: str) -> str:
-    """How long ago, in at most two units: 42s, 3m10s, 5h, 12d."""
+    """Format the time since `earlier` in at most two units, such as 42s, 3m10s, 5h or 12d; "" if it is empty."""
     return span(seconds_between(earlier, now)) if earlier else ""
 
 
 def until(later: str, now: str) -> str:
-    """When that will be: "now", or "in 3m10s"; "" for never."""
+    """Format the time until `later` as "now" or "in 3m10s"; "" if it is empty."""
     if not later:
         return ""
     left = seconds_between(now, later)
@@ -29,11 +29,11 @@ def until(later: str, now: str) -> str:
 
 
 def span(seconds: float) -> str:
-    """A duration in at most two units, the smaller one only where it matters."""
+    """Format a duration in at most two units. The smaller unit is omitted if it is zero or the larger reaches 10."""
     whole = max(0, round(seconds))
-    for size, unit, smaller, name in _STEPS:
+    for size, unit, smaller, name in _UNITS:
         count, rest = divmod(whole, size)
-        if count >= _SHOWN_ALONE or (count and rest < smaller):
+        if count >= _SINGLE_UNIT_FROM or (count and rest < smaller):
             return f"{count}{unit}"
         if count:
             return f"{count}{unit}{rest // smaller}{name}"
@@ -41,7 +41,7 @@ def span(seconds: float) -> str:
 
 
 def took(seconds: float) -> str:
-    """A short duration as the field writes them: 350µs, 12.3ms, 1.25s."""
+    """Format a short duration, such as 350µs, 12.3ms or 1.25s."""
     if seconds < 1e-3:
         return f"{seconds * 1e6:.0f}µs"
     return f"{seconds * 1e3:.1f}ms" if seconds < 1 else f"{seconds:.2f}s"

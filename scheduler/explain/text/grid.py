@@ -12,11 +12,11 @@ if TYPE_CHECKING:
 
 _GAP = 3
 _COMMANDS = ("kubectl ", "$ ", "berth ")
-"""Lines that start like this are for copying, so no newline is inserted into them."""
+"""Lines with these prefixes are commands to copy, so they are never wrapped."""
 
 
 class Styled(NamedTuple):
-    """A text with a style, as rich names styles ("bold green"). Only leading and trailing newlines break lines."""
+    """Text with a rich style, such as "bold green". Only leading and trailing newlines break lines."""
 
     text: str
     style: str = ""
@@ -26,7 +26,7 @@ Cell: TypeAlias = str | Styled
 
 
 class Grid(NamedTuple):
-    """A table: column headings, rows of as many cells, and the columns (from 0) that are numbers."""
+    """A table: column headings, rows with one cell per column, and the zero-based indexes of numeric columns."""
 
     columns: Sequence[Cell]
     rows: Sequence[Sequence[Cell]]
@@ -37,7 +37,7 @@ Part: TypeAlias = Grid | Styled
 
 
 def show(stream: TextIO, parts: Sequence[Part]) -> None:
-    """Print: on a terminal as wide as that is, plain and unwrapped in a pipe, where whole lines are looked for."""
+    """Print the parts: styled and wrapped on a terminal, and otherwise plain and unwrapped so that grep finds lines."""
     stream = unwrapped(stream)
     parts = [_escaped(part, stream.encoding) for part in parts]
     if stream.isatty():

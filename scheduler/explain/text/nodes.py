@@ -13,34 +13,43 @@ if TYPE_CHECKING:
 
 
 def node_parts(node: NodePods, nodes: NodesView) -> list[Part]:
-    """What of the node is taken, and by which pods."""
+    """Render a node's requested resources and its pods."""
     parts: list[Part] = []
     if node.name in nodes.names:
-        parts += _room(nodes, nodes.names.index(node.name))
+        parts += _resource_parts(nodes, nodes.names.index(node.name))
     count = len(node.pods)
     parts.append(Styled(f"\n{count} pod{'' if count == 1 else 's'}", "bold"))
     return [*parts, *(Styled(f"  {pod}") for pod in node.pods)]
 
 
 def amount(resource: str, value: int) -> str:
-    """An amount in base units as people write it."""
+    """Format an amount in base units as a Kubernetes quantity."""
     return exact_quantity(resource, value)
 
 
-def _room(nodes: NodesView, at: int) -> list[Part]:
-    zone = f" in {nodes.zones[at]}" if nodes.zones[at] else ""
-    closed = ", cordoned" if nodes.unschedulable[at] else ""
-    parts: list[Part] = [Styled(f"{nodes.names[at]}{zone}{closed}", "bold")]
-    if nodes.taints and nodes.taints[at]:
-        parts.append(Styled(f"taints: {nodes.taints[at]}"))
-    rows = [("pods", str(nodes.pods[at]), str(nodes.allowed_pods[at]), _share(nodes.pods[at], nodes.allowed_pods[at]))]
+def _resource_parts(nodes: NodesView, index: int) -> list[Part]:
+    zone = f" in {nodes.zones[index]}" if nodes.zones[index] else ""
+    cordoned = ", cordoned" if nodes.unschedulable[index] else ""
+    parts: list[Part] = [Styled(f"{nodes.names[index]}{zone}{cordoned}", "bold")]
+    if nodes.taints and nodes.taints[index]:
+        parts.append(Styled(f"taints: {nodes.taints[index]}"))
+    rows = [
+        (
+            "pods",
+            str(nodes.pods[index]),
+            str(nodes.allowed_pods[index]),
+            _share(nodes.pods[index], nodes.allowed_pods[index]),
+        )
+    ]
     for resource in nodes.resources:
-        whole, taken = nodes.allocatable[resource][at], nodes.requested[resource][at]
-        if whole or taken:
-            rows.append((resource, amount(resource, taken), amount(resource, whole), _share(taken, whole)))
+        allocatable, requested = nodes.allocatable[resource][index], nodes.requested[resource][index]
+        if allocatable or requested:
+            rows.append(
+                (resource, amount(resource, requested), amount(resource, allocatable), _share(requested, allocatable))
+            )
     parts.append(Grid(("RESOURCE", "REQUESTED", "OF", "SHARE"), rows, frozenset((1, 2, 3))))
     return parts
 
 
-def _share(taken: int, whole: int) -> str:
-    return f"{100 * taken / whole:.0f}%" if whole else "-"
+def _share(requested: int, allocatable: int) -> str:
+    return f"{100 * requested / allocatable:.0f}%" if allocatable else "-"

@@ -15,8 +15,8 @@ if TYPE_CHECKING:
     from scheduler.explain.text.grid import Part
     from scheduler.explain.views import Pending, PendingGroup
 
-_WIDE: Final = ("SCHEDULER", "STATE", "NAMES")
-_NAMES: Final = {
+_WIDE_HEADINGS: Final = ("SCHEDULER", "STATE", "NAMES")
+_QUEUE_TEXTS: Final = {
     "active": "active",
     "backoff": "in backoff",
     "unschedulable": "unschedulable",
@@ -28,7 +28,7 @@ _NAMES: Final = {
 
 
 def of_namespace(pending: Pending, namespace: str) -> Pending:
-    """What of it concerns one namespace. The pods of a group are of one shape, and so of one namespace."""
+    """Return the view restricted to one namespace. A group's pods share a shape, and therefore a namespace."""
     groups = tuple(group for group in pending.groups if group.example.partition("/")[0] == namespace)
     return with_groups(pending, groups)
 
@@ -51,7 +51,7 @@ def waiting(pending: Pending, *, wide: bool = False) -> list[Part]:
     rows = [
         (
             str(group.count),
-            _whose(group),
+            _group_label(group),
             age(group.oldest, pending.time),
             str(group.attempts),
             until(group.next_try, pending.time) or "-",
@@ -60,17 +60,17 @@ def waiting(pending: Pending, *, wide: bool = False) -> list[Part]:
         )
         for group in pending.groups
     ]
-    headings = ("PODS", "OWNER", "OLDEST", "ATTEMPTS", "NEXT RETRY", "BLOCKED BY", *(_WIDE if wide else ()))
+    headings = ("PODS", "OWNER", "OLDEST", "ATTEMPTS", "NEXT RETRY", "BLOCKED BY", *(_WIDE_HEADINGS if wide else ()))
     parts.append(Grid(headings, rows, frozenset((0, 3))))
     parts.append(Styled("\nWhy", "bold"))
-    parts += [Styled(f"{_whose(group)}: {group.cause}") for group in pending.groups]
+    parts += [Styled(f"{_group_label(group)}: {group.cause}") for group in pending.groups]
     example = pending.groups[0].example.partition("/")
     parts.append(Styled(f"\nberth explain pod -n {example[0]} {example[2]}   says what would help", "dim"))
     return parts
 
 
 def _queues(counts: Mapping[str, int]) -> str:
-    return ", ".join(f"{count} {_NAMES.get(queue, queue)}" for queue, count in counts.items() if count)
+    return ", ".join(f"{count} {_QUEUE_TEXTS.get(queue, queue)}" for queue, count in counts.items() if count)
 
 
 def _pod_names(group: PendingGroup) -> str:
@@ -78,8 +78,8 @@ def _pod_names(group: PendingGroup) -> str:
     return ",".join(names) + (f" and {group.count - len(names)} more" if group.count > len(names) else "")
 
 
-def _whose(group: PendingGroup) -> str:
-    """Whose pods these are: their owner's where they have one, else an example's name."""
+def _group_label(group: PendingGroup) -> str:
+    """Return a group's label: its owner, or the name of an example pod if it has no owner."""
     namespace, _, name = group.example.partition("/")
     more = f" and {group.count - 1} more" if group.count > 1 and not group.owner else ""
     return f"{namespace}/{group.owner or name}{more}"

@@ -12,15 +12,15 @@ if TYPE_CHECKING:
     from scheduler.explain.text.grid import Part
     from scheduler.explain.views import Preemption, PreemptionCandidate
 
-_CANDIDATES: Final = 6
-_VICTIMS: Final = 2
+_MAX_CANDIDATES: Final = 6
+_MAX_VICTIMS: Final = 2
 
 
 def parts(answer: Preemption, now: str) -> list[Part]:
-    """The sentence; where preemption would help, the nodes that were compared, and why the others cost more."""
+    """Render the summary and, if there are several candidate nodes, a table that shows why the others rank lower."""
     output: list[Part] = [Styled(f"{answer.sentence}.", "green" if answer.helps else "")]
     if len(answer.candidates) > 1:
-        rows = [_row(one, now) for one in answer.candidates[:_CANDIDATES]]
+        rows = [_row(one, now) for one in answer.candidates[:_MAX_CANDIDATES]]
         output.append(Grid(("NODE", "WOULD EVICT", "PRIORITY", "PDB", "SINCE", "WORSE BY"), rows, frozenset((2, 3))))
         more = answer.candidate_count - len(rows)
         output += [Styled(f"and {more} more", "dim")] if more else []
@@ -33,8 +33,8 @@ def parts(answer: Preemption, now: str) -> list[Part]:
     ]
 
 
-def _row(one: PreemptionCandidate, now: str) -> tuple[str | Styled, ...]:
-    victims = listed([victim.pod for victim in one.victims], most=_VICTIMS)
-    running = age(one.started, now)
-    worse = one.words or Styled("-", "green")
-    return one.node, victims, str(one.highest_priority), str(one.pdb_violations), running, worse
+def _row(candidate: PreemptionCandidate, now: str) -> tuple[str | Styled, ...]:
+    victims = listed([victim.pod for victim in candidate.victims], most=_MAX_VICTIMS)
+    running = age(candidate.started, now)
+    worse = candidate.words or Styled("-", "green")
+    return candidate.node, victims, str(candidate.highest_priority), str(candidate.pdb_violations), running, worse

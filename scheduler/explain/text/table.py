@@ -18,25 +18,25 @@ STATUS_STYLES: Final = {"Scheduled": "green", "Unschedulable": "yellow", "Gated"
 
 
 def placements(rows: Sequence[tuple[str, str, str, str]]) -> Grid:
-    """One line a pod: its name, its node, how it came out, and in words why not."""
+    """Render a row for each pod: its name, node, status and failure message."""
     cells = [(pod, node, Styled(status, STATUS_STYLES.get(status, "")), message) for pod, node, status, message in rows]
     return Grid(("POD", "NODE", "STATUS", "MESSAGE"), cells)
 
 
 def scores(record: DecisionRecord, *, chosen: str = "", limit: int = 6) -> list[Part]:
-    """The best nodes side by side, a line a plugin: the points that it adds, after normalizing and weighting.
+    """Render the best nodes side by side, with a row of normalized, weighted scores for each plugin.
 
-    Below the table: what the winner has over the runner-up, and the plugins that gave no node anything.
+    Notes below the table give the winner's lead over the runner-up, and the plugins that scored every node 0.
     """
     names = ranked(record, chosen)
     shown = names[:limit]
     styles = ["green" if name == chosen else "" for name in shown]
     plugins = list(record.feasible[names[0]].plugins) if names else []
-    silent = [p for p in plugins if not any(record.feasible[name].plugins.get(p) for name in names)]
+    zero_plugins = [p for p in plugins if not any(record.feasible[name].plugins.get(p) for name in names)]
     rows: list[tuple[Cell, ...]] = [
         (plugin, *(Styled(str(record.feasible[n].plugins[plugin]), s) for n, s in zip(shown, styles, strict=True)))
         for plugin in plugins
-        if plugin not in silent
+        if plugin not in zero_plugins
     ]
     totals = (
         Styled(str(record.feasible[name].total), f"bold {style}".strip())
@@ -45,10 +45,10 @@ def scores(record: DecisionRecord, *, chosen: str = "", limit: int = 6) -> list[
     rows.append((Styled("total", "bold"), *totals))
     headings = (Styled(name, style) for name, style in zip(shown, styles, strict=True))
     grid = Grid(("PLUGIN", *headings), rows, frozenset(range(1, len(shown) + 1)))
-    return [grid, *(Styled(note, "dim") for note in _notes(record, chosen, len(names) - len(shown), silent))]
+    return [grid, *(Styled(note, "dim") for note in _notes(record, chosen, len(names) - len(shown), zero_plugins))]
 
 
-def _notes(record: DecisionRecord, chosen: str, more: int, silent: Sequence[str]) -> list[str]:
+def _notes(record: DecisionRecord, chosen: str, more: int, zero_plugins: Sequence[str]) -> list[str]:
     notes = []
     if more > 0:
         notes.append(f"and {more} more node{'' if more == 1 else 's'} that fit{'s' if more == 1 else ''}")
@@ -56,8 +56,8 @@ def _notes(record: DecisionRecord, chosen: str, more: int, silent: Sequence[str]
         notes.append(str(comparison))
     elif record.score_skipped:
         notes.append("the only node that fits, whatever its score")
-    if nothing := [*silent, *record.prescore_skipped]:
-        notes.append(f"0 for all: {', '.join(nothing)}")
+    if all_zero := [*zero_plugins, *record.prescore_skipped]:
+        notes.append(f"0 for all: {', '.join(all_zero)}")
     return notes
 
 

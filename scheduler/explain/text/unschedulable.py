@@ -13,16 +13,16 @@ if TYPE_CHECKING:
 
 
 def refused(decision: Decision) -> list[Part]:
-    """The message of the attempt, the nodes by reason, the largest group first, and who has to go for the pod."""
+    """Render an attempt's message, its rejected nodes by reason (largest group first), and any preemption victims."""
     parts: list[Part] = [Styled(decision.summary.message)] if decision.summary.message else []
     if decision.rejected:
         groups = sorted(decision.rejected, key=lambda group: (-len(group.nodes), group.plugin, group.reasons))
         parts.append(rejections(groups))
-    made_room = decision.post_filter
-    if made_room is not None and made_room.victims:
-        place = f" on {made_room.nominated_node}" if made_room.nominated_node else ""
-        have = "has" if len(made_room.victims) == 1 else "have"
-        parts.append(Styled(f"preemption{place}: {', '.join(made_room.victims)} {have} to go"))
-    elif made_room is not None and made_room.message:
-        parts.append(Styled(made_room.message, "dim"))
+    post_filter = decision.post_filter
+    if post_filter is not None and post_filter.victims:
+        place = f" on {post_filter.nominated_node}" if post_filter.nominated_node else ""
+        have = "has" if len(post_filter.victims) == 1 else "have"
+        parts.append(Styled(f"preemption{place}: {', '.join(post_filter.victims)} {have} to go"))
+    elif post_filter is not None and post_filter.message:
+        parts.append(Styled(post_filter.message, "dim"))
     return parts

@@ -14,8 +14,8 @@ if TYPE_CHECKING:
     from scheduler.explain.text.grid import Part
     from scheduler.explain.views import AffinityArithmetic, GroupHelp, Help, Rejected, SpreadArithmetic, WhyNot
 
-_NODES = 6
-_DOMAINS = 8
+_MAX_NODES = 6
+_MAX_DOMAINS = 8
 
 
 def parts(answer: WhyNot, *, table: bool = True) -> list[Part]:
@@ -64,14 +64,14 @@ def rejections(groups: Sequence[Rejected]) -> Grid:
     """Render the rejected nodes by reason."""
     rows = []
     for group in groups:
-        more = f", and {len(group.nodes) - _NODES} more" if len(group.nodes) > _NODES else ""
+        more = f", and {len(group.nodes) - _MAX_NODES} more" if len(group.nodes) > _MAX_NODES else ""
         words = group.words or ", ".join(group.reasons)
-        rows.append((str(len(group.nodes)), group.plugin, words, ", ".join(group.nodes[:_NODES]) + more))
+        rows.append((str(len(group.nodes)), group.plugin, words, ", ".join(group.nodes[:_MAX_NODES]) + more))
     return Grid(("NODES", "REJECTED BY", "WHICH", "NAMES"), rows, frozenset((0,)))
 
 
 def spread(item: SpreadArithmetic) -> Grid:
-    """Return the domains of a constraint: those with the fewest pods first."""
+    """Render the domains of a topology spread constraint, those with the fewest pods first."""
     rows = [
         (
             domain.name,
@@ -81,19 +81,19 @@ def spread(item: SpreadArithmetic) -> Grid:
             f"{domain.count} + {item.self_match} - {item.minimum} = {domain.count + item.self_match - item.minimum}",
             Styled("yes", "green") if domain.fits else Styled(f"no, more than {item.max_skew}", "yellow"),
         )
-        for domain in item.domains[:_DOMAINS]
+        for domain in item.domains[:_MAX_DOMAINS]
     ]
     return Grid((item.topology_key, "PODS", "NODES", "USABLE", "SKEW", "FITS"), rows, frozenset((1, 2, 3)))
 
 
 def affinity(term: AffinityArithmetic) -> Grid:
     """Render the domains that have pods matching a term."""
-    rows = [(domain.name, str(domain.count), str(domain.nodes)) for domain in term.domains[:_DOMAINS]]
+    rows = [(domain.name, str(domain.count), str(domain.nodes)) for domain in term.domains[:_MAX_DOMAINS]]
     return Grid((term.topology_key, f"PODS WITH {term.selector}", "NODES"), rows, frozenset((1, 2)))
 
 
 def _more(domains: int) -> list[Part]:
-    return [Styled(f"and {domains - _DOMAINS} more", "dim")] if domains > _DOMAINS else []
+    return [Styled(f"and {domains - _MAX_DOMAINS} more", "dim")] if domains > _MAX_DOMAINS else []
 
 
 def _sentence(text: str) -> str:

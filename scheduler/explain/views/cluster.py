@@ -6,7 +6,7 @@ from scheduler.framework.explain.base_view import View
 
 
 class NodesView(View, frozen=True, kw_only=True):
-    """All nodes in columns. Resources in base units: cpu in milli-CPU, others in bytes or counts."""
+    """All nodes, as parallel columns. Resources are in base units: milli-CPU for cpu, otherwise bytes or counts."""
 
     time: str
     names: tuple[str, ...]
@@ -28,7 +28,7 @@ class NodePods(View, frozen=True, kw_only=True):
 
 
 class FoundPod(View, frozen=True, kw_only=True):
-    """A pod that was searched for. `state` is Scheduled or Pending, `node` "" for one that has none yet."""
+    """A pod in a search result. `state` is Scheduled or Pending, and `node` is "" if it has no node yet."""
 
     pod: str
     state: str
@@ -36,7 +36,7 @@ class FoundPod(View, frozen=True, kw_only=True):
 
 
 class Found(View, frozen=True, kw_only=True):
-    """What has a text in its name, the best matches first; `pod_count` and `node_count`: how many there are in all."""
+    """The pods and nodes that match a search, best first. `pod_count` and `node_count` count all matches."""
 
     pods: tuple[FoundPod, ...] = ()
     pod_count: int = 0

@@ -7,10 +7,10 @@ from scheduler.framework.explain.base_view import View
 
 
 class Summary(View, frozen=True, kw_only=True):
-    """One attempt in a line of a list. `id` grows with time.
+    """The summary of one attempt. `id` increases with time.
 
-    `result` is Scheduled, Unschedulable, Error, or Gated; `nodes` all nodes there were, `evaluated` those that were
-    looked at, `feasible` those that fit. `seconds` from the pop to the decision.
+    `result` is Scheduled, Unschedulable, Error or Gated. `nodes` counts all nodes in the cluster, `evaluated` those
+    that were filtered, and `feasible` those that passed. `seconds` is the time from popping the pod to the decision.
     """
 
     id: int
@@ -30,14 +30,14 @@ class Summary(View, frozen=True, kw_only=True):
 
 
 class SummaryPage(View, frozen=True, kw_only=True):
-    """Attempts, the newest first. `before` is what to ask for the next page, None at the end."""
+    """A page of attempts, newest first. `before` is the cursor for the next page, or None on the last page."""
 
     items: tuple[Summary, ...]
     before: int | None = None
 
 
 class ScoreColumn(View, frozen=True, kw_only=True):
-    """What one plugin gave to each feasible node; weighted = normalized * weight, and the total adds these up."""
+    """One plugin's scores for each feasible node. weighted = normalized * weight; totals sum the weighted scores."""
 
     plugin: str
     weight: int
@@ -47,8 +47,10 @@ class ScoreColumn(View, frozen=True, kw_only=True):
 
 
 class Feasible(View, frozen=True, kw_only=True):
-    """The nodes that fit, the best first; all lists are of one length. Without totals and columns nothing needed to be
-    scored: a single node fits, or no plugin scores."""
+    """The feasible nodes, best first, as parallel lists.
+
+    `totals` and `columns` are empty if scoring was skipped, because only one node is feasible or no plugin scores.
+    """
 
     names: tuple[str, ...] = ()
     totals: tuple[int, ...] = ()
@@ -71,9 +73,9 @@ class Rejected(View, frozen=True, kw_only=True):
 
 
 class Step(View, frozen=True, kw_only=True):
-    """A step of the attempt, in order: its extension point, the plugin where only one was asked, time, outcome.
+    """One step of an attempt: its extension point, its plugin (if only one ran), its duration and its status.
 
-    `timeouts`, of Permit: the seconds that plugins which want the pod to wait let it wait at most.
+    For Permit, `timeouts` has the longest wait in seconds of each plugin that returned Wait.
     """
 
     point: str
@@ -85,11 +87,11 @@ class Step(View, frozen=True, kw_only=True):
 
 
 class Decision(View, frozen=True, kw_only=True):
-    """One attempt, whole.
+    """The full details of one attempt.
 
-    `ties` are the nodes of the highest total, among which chance drew where there is more than one. `victims` and
-    alternatives are in `post_filter`. `under_way`: its binding cycle has not ended, and there may be more steps.
-    `incomplete` says what is no longer known, where memory ran out for it.
+    `ties` lists the nodes with the highest total; if there are several, one was chosen at random. `post_filter` has the
+    preemption victims and candidates. `under_way` is true until the binding cycle ends, so more steps may follow.
+    `incomplete` says what is missing, such as details dropped at the memory limit or extenders that were not called.
     """
 
     summary: Summary

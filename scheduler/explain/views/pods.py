@@ -8,12 +8,15 @@ from scheduler.framework.explain.base_view import View
 
 
 class QueueEvent(View, frozen=True, kw_only=True):
-    """What happened to a pod in the queue.
+    """An event in a pod's queue history.
 
-    `what` is Added, Gated, Activated, Popped, Failed, Woken, Kept (a hint said no), BackoffOver, Flushed, Bound or
-    Deleted; `event` the cluster event that was the occasion (kube-scheduler's name, as in
-    scheduler_queue_incoming_pods_total), `object` what it was about, `plugin` whose hint decided, `queue` where the pod
-    went. `count` merges equal events in a row, `until` is the last of them.
+    - `what`: Added, Gated, Activated, Popped, Failed, Woken, Kept (a queueing hint skipped the pod), BackoffOver,
+      Flushed, Bound or Deleted.
+    - `event`: the cluster event that caused it, named as in kube-scheduler's scheduler_queue_incoming_pods_total.
+    - `object`: the object of that cluster event.
+    - `plugin`: the plugin whose hint decided.
+    - `queue`: the queue that the pod moved to.
+    - `count`: the number of identical consecutive events merged into this one; `until`: the time of the last.
     """
 
     time: str
@@ -27,12 +30,14 @@ class QueueEvent(View, frozen=True, kw_only=True):
 
 
 class PodView(View, frozen=True, kw_only=True):
-    """A pod and what is known of its way through the scheduler.
+    """A pod's scheduling state and history.
 
-    `state` is Scheduled, Pending or Unknown (nothing is known of it). `queue`: active, backoff, unschedulable, gated,
-    inFlight, waitingOnPermit, binding, or "" for a pod that is placed. `waits_for`: the plugins whose events would wake
-    it; `next_try` when it is tried again by itself, if ever. `pod_group` and `placement` are for the Volcano profile.
-    `yields_to` is the scheduler whose pending pods the bind waits for.
+    - `state`: Scheduled, Pending, or Unknown if the scheduler does not have the pod.
+    - `queue`: active, backoff, unschedulable, gated, inFlight, waitingOnPermit, binding, or "" for a bound pod.
+    - `waits_for`: the plugins whose events would requeue it.
+    - `next_try`: the time of its next automatic retry, if any.
+    - `pod_group`, `placement`: set only for the Volcano profile.
+    - `yields_to`: the scheduler whose pending pods the bind waits for.
     """
 
     pod: str
@@ -56,7 +61,7 @@ class PodView(View, frozen=True, kw_only=True):
 
 
 class PendingGroup(View, frozen=True, kw_only=True):
-    """Waiting pods of one shape and one cause. `queues`: how many are where; `example` a pod of them."""
+    """Pending pods that share a shape and a cause. `queues` counts them by queue, and `example` names one of them."""
 
     shape: str
     profile: str
@@ -73,7 +78,7 @@ class PendingGroup(View, frozen=True, kw_only=True):
 
 
 class Pending(View, frozen=True, kw_only=True):
-    """All waiting pods by cause and shape, the largest groups first."""
+    """All pending pods, grouped by cause and shape, largest group first."""
 
     time: str
     total: int

@@ -10,7 +10,7 @@ from scheduler.framework.explain.preemption_views import Preemption
 
 
 class NearestMiss(View, frozen=True, kw_only=True):
-    """The node that lacks least."""
+    """The node that comes closest to fitting the pod."""
 
     node: str
     sentence: str
@@ -18,11 +18,12 @@ class NearestMiss(View, frozen=True, kw_only=True):
 
 
 class Help(View, frozen=True, kw_only=True):
-    """A change that would let the pod be placed, tried before it is listed.
+    """A suggested change that was verified to make the pod schedulable.
 
-    `kind` names the change for machines (lowerRequests, tolerate, removeTaint, addNode, ...); `change` has its details.
-    `nodes`: (some of) the nodes that it opens, `opens` how many. `cost` orders: the lower, the smaller the change.
-    `commands`: the shell lines that apply it, if kubectl can.
+    - `kind`, `change`: its machine-readable name (lowerRequests, tolerate, removeTaint, addNode, ...) and details.
+    - `opens`: the number of nodes that become feasible; `nodes`: the names of some of them.
+    - `cost`: the sort key, lower for smaller changes.
+    - `commands`: the shell commands that apply it, if kubectl can.
     """
 
     kind: str
@@ -53,10 +54,10 @@ class WhyNot(View, frozen=True, kw_only=True):
 
 
 class Evaluation(View, frozen=True, kw_only=True):
-    """What the scheduler would decide on a pod now, with nothing changed by asking.
+    """The decision that the scheduler would make for a pod now, computed without side effects.
 
-    `preemption`: whether evictions would make room for a pod that finds no node; None where none would be tried.
-    `group`: the explanation of its pod group, for a pod of the Volcano profile.
+    `preemption` says whether evictions would make room for an unschedulable pod, and is None if preemption would not be
+    tried. `group` is the explanation of its pod group, for a pod of the Volcano profile.
     """
 
     time: str

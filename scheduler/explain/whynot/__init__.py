@@ -8,7 +8,7 @@
 undoes its own trial changes.
 
 Only PreFilter and Filter plugins run, so nothing is reserved, evicted or written. Extenders are not called, which
-`WhyNot.not_tried` reports. `text.parts` renders the result.
+`WhyNot.not_tried` reports. `text.whynot.parts` renders the result.
 """
 
 from scheduler.explain.whynot.report import explain, why_not

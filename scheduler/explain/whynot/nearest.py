@@ -19,28 +19,28 @@ if TYPE_CHECKING:
     from scheduler.framework.explain.survey import Survey
 
 
-_EQUAL: Final = 3
-"""More nodes than this that are equally near, and lack no amounts, are no news."""
+_MAX_TIES: Final = 3
+"""If more nodes than this tie for nearest and none is short of a resource, no nearest miss is reported."""
 
 
 def things_missing(survey: Survey) -> npt.NDArray[np.float64]:
     """Return each node's distance from fitting the pod, or inf for feasible and unused rows.
 
-    The whole part counts what stands in the way, each resource that is short by itself; the fraction says how much of
-    the requests is missing, so that of two nodes which lack one thing each the one that lacks less comes first.
+    The integer part counts the obstacles, with each insufficient resource counted separately. The fraction grows with
+    the missing share of the requests, so among nodes with equally many obstacles, the one that lacks less is nearer.
     """
-    things = survey.obstacles.astype(np.float64)
+    distance = survey.obstacles.astype(np.float64)
     # A rejection without amounts weighs as much as a resource that is missing entirely.
-    weight = things.copy()
+    weight = distance.copy()
     for name, explainer in filter_explainers(survey, ShortageExplainer).items():
         with isolated(survey.errors, name):
             resources, shares = explainer.shortages(survey)
-            things += np.maximum(resources - 1, 0)
+            distance += np.maximum(resources - 1, 0)
             weight -= survey.codes.get(name, 0) != 0
             weight += shares
-    things += weight / (1 + weight)
-    things[~survey.live | survey.fits] = np.inf
-    return things
+    distance += weight / (1 + weight)
+    distance[~survey.live | survey.fits] = np.inf
+    return distance
 
 
 def nearest_miss(survey: Survey) -> NearestMiss | None:
@@ -50,18 +50,18 @@ def nearest_miss(survey: Survey) -> NearestMiss | None:
     """
     if survey.refusal is not None or not survey.live.any():
         return None
-    things = things_missing(survey)
-    least = things.min()
+    distance = things_missing(survey)
+    least = distance.min()
     if not np.isfinite(least):
         return None
-    rows = np.flatnonzero(things == least).tolist()
+    rows = np.flatnonzero(distance == least).tolist()
     row = min(rows, key=survey.state.nodes.name)
     lacks: dict[str, tuple[Lack, ...]] = {}
     for plugin, explainer in filter_explainers(survey, ShortageExplainer).items():
         with isolated(survey.errors, plugin):
             lacks[plugin] = tuple(explainer.lacks(survey, row))
-    missing = tuple(lack for some in lacks.values() for lack in some)
-    if not missing and (len(rows) > _EQUAL or len(rows) == survey.live.sum() > 1):
+    missing = tuple(lack for plugin_lacks in lacks.values() for lack in plugin_lacks)
+    if not missing and (len(rows) > _MAX_TIES or len(rows) == survey.live.sum() > 1):
         return None
     name = survey.state.nodes.name(row)
     parts = []
@@ -71,13 +71,13 @@ def nearest_miss(survey: Survey) -> NearestMiss | None:
         else:
             words, _ = next(iter(words_of(survey, status, np.array([row]))))
             parts.append(words.one)
-    alone = survey.live.sum() == 1
-    text = f"{name} {listed(parts, most=9)}" if alone else f"{name} comes nearest: it {listed(parts, most=9)}"
+    only_node = survey.live.sum() == 1
+    text = f"{name} {listed(parts, most=9)}" if only_node else f"{name} comes nearest: it {listed(parts, most=9)}"
     return NearestMiss(node=name, sentence=text, lacks=missing)
 
 
 def lack_text(lack: Lack) -> str:
-    """ "300m CPU (wants 2, has 1700m free)"."""
+    """Describe a shortage, such as "300m CPU (wants 2, has 1700m free)"."""
     if lack.resource == "pods":
         return "room for one more pod"
     return f"{lack.short} {resource_word(lack.resource)} (wants {lack.wanted}, has {lack.free} free)"

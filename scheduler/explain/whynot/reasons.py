@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from scheduler.framework.explain.survey import Survey
     from scheduler.framework.status import Status
 
-_SHOWN = 5
+_MAX_REASONS = 5
 
 
 class Group:
@@ -32,7 +32,7 @@ class Group:
 
     @property
     def phrase(self) -> str:
-        """180 lack CPU."""
+        """The node count and the reason, such as "180 lack CPU"."""
         return f"{len(self.rows)} {self.words.one if len(self.rows) == 1 else self.words.many}"
 
 
@@ -43,8 +43,8 @@ def groups_of(survey: Survey) -> list[Group]:
         rows = np.flatnonzero(survey.live)
         return [Group(survey.refusal, Words("", ""), _by_name(survey, rows.tolist()), left_out=False)]
     for status, rows in survey.rejections.groups():
-        for words, some in words_of(survey, status, rows):
-            found.append(Group(status, words, _by_name(survey, some.tolist()), left_out=False))
+        for words, subset in words_of(survey, status, rows):
+            found.append(Group(status, words, _by_name(survey, subset.tolist()), left_out=False))
     found += _left_out(survey)
     return sorted(found, key=lambda group: (-len(group.rows), group.status.plugin, group.words.many))
 
@@ -95,10 +95,10 @@ def sentence(survey: Survey, groups: Sequence[Group], name: str) -> str:
     if total == 1 and groups:
         node = survey.state.nodes.name(groups[0].rows[0])
         return f"{name} does not fit on the only node: {node} {groups[0].words.one}"
-    shown = [group.phrase for group in groups[:_SHOWN]]
-    if len(groups) > _SHOWN:
-        rest = sum(len(group.rows) for group in groups[_SHOWN:])
-        shown.append(f"{rest} {'has' if rest == 1 else 'have'} {count(len(groups) - _SHOWN, 'other reason')}")
+    shown = [group.phrase for group in groups[:_MAX_REASONS]]
+    if len(groups) > _MAX_REASONS:
+        rest = sum(len(group.rows) for group in groups[_MAX_REASONS:])
+        shown.append(f"{rest} {'has' if rest == 1 else 'have'} {count(len(groups) - _MAX_REASONS, 'other reason')}")
     if len(groups) == 1:
         return f"{name} fits on none of {total} nodes: {'both' if total == 2 else 'all'} {groups[0].words.many}"
     return f"{name} fits on none of {total} nodes: {', '.join(shown)}"

@@ -32,18 +32,18 @@ if TYPE_CHECKING:
     from scheduler.framework.explain.survey import Survey
     from scheduler.framework.runtime.profile import Profile
 
-_SHOWN = 6
+_MAX_SUGGESTIONS = 6
 _MAX_NODES = 50
 _MAX_RESERVED = 3
 
 
-def explain(state: ClusterState, profile: Profile, pod: PodInfo, *, shown: int = _SHOWN) -> WhyNot | None:
+def explain(state: ClusterState, profile: Profile, pod: PodInfo, *, shown: int = _MAX_SUGGESTIONS) -> WhyNot | None:
     """Run `why_not` to completion. Return None if the pod fits a node and nothing holds it back."""
     return in_one_go(why_not(state, profile, pod, shown=shown))
 
 
 def why_not(
-    state: ClusterState, profile: Profile, pod: PodInfo, *, shown: int = _SHOWN
+    state: ClusterState, profile: Profile, pod: PodInfo, *, shown: int = _MAX_SUGGESTIONS
 ) -> Generator[None, None, WhyNot | None]:
     """Compute the explanation in steps, between which the state may change, with at most `shown` suggestions.
 
@@ -52,14 +52,14 @@ def why_not(
     verifier = Verifier(state, profile, pod)
     survey = verifier.survey()
     if survey.fits.any() and not pod.gates:
-        return _not_permitted(survey)
+        return _explain_permit_wait(survey)
     groups = groups_of(survey)
     summary, rejected, nearest = (
         sentence(survey, groups, "it" if pod.gates else pod.name),
         views(survey, groups),
         nearest_miss(survey),
     )
-    why = _why(survey)
+    why = _main_reason_finder(survey)
     constraints = collect(survey, ConstraintExplainer, lambda one: one.constraints(survey, why))
     facts = (
         *_nominated(survey),
@@ -69,7 +69,7 @@ def why_not(
     fits = survey.names
     yield
     if fits:
-        return _gated(verifier, fits, rejected)
+        return _explain_gated(verifier, fits, rejected)
     found = yield from search(verifier, shown)
     if pod.gates:
         summary = f"{_waiting(pod)} {summary}"
@@ -87,7 +87,7 @@ def why_not(
     )
 
 
-def _not_permitted(survey: Survey) -> WhyNot | None:
+def _explain_permit_wait(survey: Survey) -> WhyNot | None:
     """Say why a Permit plugin would hold back a pod that fits, or return None."""
     for plugin in survey.profile.permit:
         with isolated(survey.errors, plugin.name):
@@ -108,8 +108,8 @@ def _nominated(survey: Survey) -> list[str]:
     if node not in state.nodes:
         return []
     leaving = [other.key for other in state.pods.on_node(node) if other.terminating]
-    whom = f", where {listed(leaving)} {'is' if len(leaving) == 1 else 'are'} leaving" if leaving else ""
-    return [f"it is nominated to {node}{whom}"]
+    suffix = f", where {listed(leaving)} {'is' if len(leaving) == 1 else 'are'} leaving" if leaving else ""
+    return [f"it is nominated to {node}{suffix}"]
 
 
 def _reserved(survey: Survey) -> list[str]:
@@ -125,7 +125,7 @@ def _reserved(survey: Survey) -> list[str]:
     return facts[:_MAX_RESERVED]
 
 
-def _why(survey: Survey) -> Why:
+def _main_reason_finder(survey: Survey) -> Why:
     """Return a function that gives the most common primary reason why some rows are rejected."""
     secondary = {name for name, one in filter_explainers(survey, FilterExplainer).items() if one.secondary_reason}
 
@@ -150,7 +150,7 @@ def _waiting(pod: PodInfo) -> str:
     return f"{pod.name} waits for its {_gates(pod)}; without {'the gate' if len(pod.gates) == 1 else 'the gates'}"
 
 
-def _gated(verifier: Verifier, fits: list[str], rejected: tuple[Rejected, ...]) -> WhyNot:
+def _explain_gated(verifier: Verifier, fits: list[str], rejected: tuple[Rejected, ...]) -> WhyNot:
     """Return the explanation for a pod that is blocked only by its gates."""
     pod, total = verifier.pod, len(verifier.state.nodes)
     summary = f"{_waiting(pod)} it fits on {len(fits)} of {count(total, 'node')}"
@@ -180,7 +180,7 @@ def _not_tried(profile: Profile) -> list[str]:
     notes = []
     if profile.extenders:
         notes.append("extenders were not called: they may reject what is listed here")
-    own = [plugin.name for plugin in profile.filter if isinstance(plugin, NodeFilterPlugin)]
-    if own:
-        notes.append(f"{listed(own)} is a per-node plugin and ran only where all other filters pass")
+    per_node = [plugin.name for plugin in profile.filter if isinstance(plugin, NodeFilterPlugin)]
+    if per_node:
+        notes.append(f"{listed(per_node)} is a per-node plugin and ran only where all other filters pass")
     return notes

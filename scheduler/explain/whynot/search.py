@@ -24,21 +24,21 @@ if TYPE_CHECKING:
 
     Steps = Generator[None, None, list["Found"]]
 
-_SINGLES: Final = 150
-_PAIRS: Final = 60
-_PARTS: Final = 24
-"""Options, at most, that pairs are made of."""
-_FIRST: Final = 3
-_BEHIND: Final = 20
-"""Options, at most, that let the pod be looked at, and that are tried behind each."""
-_PER_KIND: Final = 2
-_ONCE: Final = frozenset(("removePods", "raisePriority"))
-"""Kinds of which the smallest change is enough."""
-_NAMED: Final = 10
+_MAX_SINGLES: Final = 150
+_MAX_PAIRS: Final = 60
+_MAX_PAIR_PARTS: Final = 24
+"""The maximum number of changes that are combined into pairs."""
+_MAX_PRE_FILTER_FIXES: Final = 3
+_MAX_FOLLOW_UPS: Final = 20
+"""The maximum number of follow-up changes tried after each fix for a PreFilter rejection."""
+_MAX_PER_KIND: Final = 2
+_SINGLE_SUGGESTION_KINDS: Final = frozenset(("removePods", "raisePriority"))
+"""The kinds for which only the cheapest suggestion is listed."""
+_MAX_NODE_NAMES: Final = 10
 
 
 class Found:
-    """A change that was tried and lets the pod in, on these nodes: `nodes` are those that are there without it."""
+    """A verified change. `opens` counts the nodes that it makes feasible; `nodes` names those that already exist."""
 
     __slots__ = ("change", "nodes", "opens")
 
@@ -55,7 +55,7 @@ class Found:
             sentence=change.sentence(self.nodes),
             change=change.details,
             opens=self.opens,
-            nodes=tuple(self.nodes[:_NAMED]),
+            nodes=tuple(self.nodes[:_MAX_NODE_NAMES]),
             cost=change.cost,
             commands=shell_lines(change.kubectl),
         )
@@ -82,7 +82,7 @@ def search(bench: Verifier, shown: int) -> Steps:
     if all(one.change.kind == "addNode" for one in found):
         found += yield from _pairs(bench, options, shown)
     if not found:
-        found += yield from _behind_refusals(bench, options, shown)
+        found += yield from _pre_filter_pairs(bench, options, shown)
     return _best(found, shown)
 
 
@@ -104,33 +104,33 @@ def _plugin_options(name: str, explainer: FilterExplainer, survey: Survey) -> It
 def _singles(verifier: Verifier, options: Sequence[Option], shown: int) -> Steps:
     found: list[Found] = []
     for option in options:
-        if verifier.tried >= _SINGLES or len(_best(found, shown)) >= shown:
+        if verifier.tried >= _MAX_SINGLES or len(_best(found, shown)) >= shown:
             break
-        one = yield from _tried(verifier, option)
+        one = yield from _try_option(verifier, option)
         if one is not None:
             found.append(one)
     return found
 
 
-def _tried(verifier: Verifier, option: Option) -> Generator[None, None, Found | None]:
+def _try_option(verifier: Verifier, option: Option) -> Generator[None, None, Found | None]:
     """Try an option's alternatives and merge the successful ones."""
     opened: dict[str, None] = {}
-    which: list[Suggestion] = []
+    successful: list[Suggestion] = []
     for change in option:
         names: list[str] = []
         with isolated(verifier.errors, *change.sources):
             names = verifier.opened(change)
         yield
         if names:
-            which.append(change)
+            successful.append(change)
             opened.update(dict.fromkeys(names))
-    if not which:
+    if not successful:
         return None
-    first = which[0]
-    new = {node.metadata.name for change in which for node in change.new}
+    first = successful[0]
+    new = {node.metadata.name for change in successful for node in change.new}
     known = sorted(opened.keys() - new)
     with isolated(verifier.errors, *first.sources):
-        merged = first if first.merge is None else first.merge(which)
+        merged = first if first.merge is None else first.merge(successful)
         for plugin in first.sources:
             merged = attributed(merged, plugin)
         merged.sentence(known)  # a plugin's text must fail here, not while the response is built
@@ -142,7 +142,7 @@ def _pairs(verifier: Verifier, options: Sequence[Option], shown: int) -> Steps:
     """Try pairs of changes that together address every plugin that rejects some node."""
     survey = verifier.survey()
     obstacles = _obstacle_sets(survey)
-    parts = [change for option in options if option[0].kind != "addNode" for change in option[:2]][:_PARTS]
+    parts = [change for option in options if option[0].kind != "addNode" for change in option[:2]][:_MAX_PAIR_PARTS]
     pairs = [
         (one, other)
         for one, other in combinations(parts, 2)
@@ -151,7 +151,7 @@ def _pairs(verifier: Verifier, options: Sequence[Option], shown: int) -> Steps:
     pairs.sort(key=lambda pair: pair[0].cost + pair[1].cost)
     yield
     found: list[Found] = []
-    for one, other in pairs[:_PAIRS]:
+    for one, other in pairs[:_MAX_PAIRS]:
         pair = _try_pair(verifier, one, other)
         yield
         if pair is not None:
@@ -161,16 +161,18 @@ def _pairs(verifier: Verifier, options: Sequence[Option], shown: int) -> Steps:
     return found
 
 
-def _behind_refusals(verifier: Verifier, options: Sequence[Option], shown: int) -> Steps:
+def _pre_filter_pairs(verifier: Verifier, options: Sequence[Option], shown: int) -> Steps:
     """Pair each fix for a PreFilter rejection with fixes for the rejections that it uncovers."""
     found: list[Found] = []
-    for first in [option[0] for option in options][:_FIRST] if verifier.survey().refusal is not None else ():
-        behind: list[Option] = []
+    for first in (
+        [option[0] for option in options][:_MAX_PRE_FILTER_FIXES] if verifier.survey().refusal is not None else ()
+    ):
+        follow_ups: list[Option] = []
         with isolated(verifier.errors, *first.sources):
-            behind = verifier.behind(first, generators(verifier.survey()))
+            follow_ups = verifier.behind(first, generators(verifier.survey()))
         yield
-        changes = sorted((option[0] for option in behind), key=lambda change: change.cost)
-        for other in changes[:_BEHIND]:
+        changes = sorted((option[0] for option in follow_ups), key=lambda change: change.cost)
+        for other in changes[:_MAX_FOLLOW_UPS]:
             pair = _try_pair(verifier, first, other)
             yield
             if pair is not None:
@@ -197,17 +199,17 @@ def _obstacle_sets(survey: Survey) -> list[frozenset[str]]:
         return [frozenset((survey.refusal.plugin,))]
     plugins = list(survey.codes)
     bits = np.zeros(len(survey.live), np.int64)
-    for place, name in enumerate(plugins):
-        bits |= np.where(survey.codes[name] != 0, np.int64(1) << place, 0)
+    for bit, name in enumerate(plugins):
+        bits |= np.where(survey.codes[name] != 0, np.int64(1) << bit, 0)
     rows = survey.live & (survey.obstacles <= 3)
     return [
-        frozenset(name for place, name in enumerate(plugins) if value >> place & 1)
+        frozenset(name for bit, name in enumerate(plugins) if value >> bit & 1)
         for value in np.unique(bits[rows]).tolist()
     ]
 
 
 def _compatible(one: Suggestion, other: Suggestion) -> bool:
-    """Whether two changes are different things."""
+    """Return whether two changes are independent enough to be tried as a pair."""
     if one.kind != other.kind:
         return not (one.gone and other.gone)
     return one.details != other.details and not one.nodes and not one.gone and not one.adjusts_amounts
@@ -222,7 +224,7 @@ def _best(found: Sequence[Found], shown: int) -> list[Found]:
         same_kind = sum(1 for other in kept if other.change.kind == change.kind)
         details = change.details.keys() if change.adjusts_amounts else change.details.items()
         key = (frozenset(change.kind.split("+")), tuple(sorted(details)))
-        if key in seen or same_kind >= (1 if change.kind in _ONCE else _PER_KIND):
+        if key in seen or same_kind >= (1 if change.kind in _SINGLE_SUGGESTION_KINDS else _MAX_PER_KIND):
             continue
         seen.add(key)
         kept.append(one)

@@ -58,7 +58,7 @@ class Verifier:
 
     @contextmanager
     def _changed(self, change: Suggestion) -> Iterator[PodInfo | None]:
-        """The state with a change, for a while; the pod as it is then, None where a node of it is gone."""
+        """Temporarily apply a change. Yield the edited pod, or None if a node that the change edits is gone."""
         with applied(self.state, change) as possible:
             yield edited(self.pod, change, self.state) if possible else None
 
@@ -71,23 +71,23 @@ def applied(state: ClusterState, change: Suggestion) -> Iterator[bool]:
         return
     with ExitStack() as stack:
         nodes = stack.enter_context(state.what_if_nodes())
-        stack.enter_context(_other_objects(state, change.objects))
+        stack.enter_context(_with_objects(state, change.objects))
         for name, edit in change.nodes.items():
             nodes.set(edit(state.nodes.node(state.nodes.rows[name])))
         for node in change.new:
             nodes.set(node)
         pods = stack.enter_context(state.what_if())
         for pod in change.gone:
-            there = state.pods.get(pod.uid)
-            if there is not None:
-                pods.remove(there)
+            current = state.pods.get(pod.uid)
+            if current is not None:
+                pods.remove(current)
         for pod in change.come:
             pods.add(pod, pod.node_name)
         yield True
 
 
 def edited(pod: PodInfo, change: Suggestion, state: ClusterState) -> PodInfo:
-    """Return the record of a pod as a change would make it."""
+    """Return the pod's cached record with the change's edits applied."""
     if change.pod is None:
         return pod
     info = state.info(change.pod(whole(pod)))
@@ -105,8 +105,8 @@ def whole(pod: PodInfo) -> Pod:
 
 
 @contextmanager
-def _other_objects(state: ClusterState, objects: Sequence[tuple[str, Any]]) -> Iterator[None]:
-    """Let objects take the place of those of their name, or come, for a while."""
+def _with_objects(state: ClusterState, objects: Sequence[tuple[str, Any]]) -> Iterator[None]:
+    """Temporarily add objects, replacing any that have the same kind, namespace and name."""
     before = []
     try:
         for kind, item in objects:

@@ -24,8 +24,8 @@ def words_of(survey: Survey, status: Status, rows: Rows) -> Iterator[tuple[Words
     explainer = filter_explainers(survey, FilterExplainer).get(status.plugin)
     if explainer is not None and status.code in (Code.UNSCHEDULABLE, Code.UNSCHEDULABLE_AND_UNRESOLVABLE):
         with isolated(survey.errors, status.plugin):
-            for words, some in explainer.describe_rejection(survey, status, rows):
-                described = np.isin(rows, some)
+            for words, subset in explainer.describe_rejection(survey, status, rows):
+                described = np.isin(rows, subset)
                 if described.any():
                     groups.append((Words(*(checked(text, str) for text in checked(words, Words))), rows[described]))
                     rows = rows[~described]

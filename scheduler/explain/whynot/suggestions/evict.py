@@ -26,17 +26,20 @@ if TYPE_CHECKING:
     from scheduler.api.objects import Pod
     from scheduler.framework.explain.survey import Survey
 
-_PRIORITY: Final = 45
-_POLICY: Final = 18
-_ALIKE: Final = 30
-_NODES: Final = 8
-_MOST_PODS: Final = 5
-_HIGHEST: Final = 1_000_000_000
-"""The highest priority that users may give."""
+_PRIORITY_COST: Final = 45
+_POLICY_COST: Final = 18
+_REPLICA_COST: Final = 30
+_MAX_NODES: Final = 8
+_MAX_VICTIMS: Final = 5
+_MAX_USER_PRIORITY: Final = 1_000_000_000
+"""The highest priority that a user-defined PriorityClass can have."""
 
 
 class Victims(NamedTuple):
-    """Finds the fewest, least important pods to remove so that only the plugins in `left` reject a node."""
+    """The fewest, least important pods to remove from a node.
+
+    Removing them satisfies the plugins in `solves`. The plugins in `left` still reject the node.
+    """
 
     pods: tuple[PodInfo, ...]
     solves: frozenset[str]
@@ -48,19 +51,21 @@ class Victims(NamedTuple):
         return self.alike(pod), max(priorities), len(priorities), sum(priorities)
 
     def alike(self, pod: PodInfo) -> bool:
-        """Whether any of them is of the same kind as the pod."""
-        mine = pod.shape.label_class
-        return bool(mine.labels) and any(victim.shape.label_class is mine for victim in self.pods)
+        """Return whether any victim looks like a replica of the pod: same namespace and same non-empty labels."""
+        label_class = pod.shape.label_class
+        return bool(label_class.labels) and any(victim.shape.label_class is label_class for victim in self.pods)
 
 
 def nodes_to_try(survey: Survey) -> list[str]:
     """Return the nearest misses on which evictions would leave at most one rejection."""
     if survey.refusal is not None:
         return []
-    things = things_missing(survey)
-    order = np.argsort(things, kind="stable")[: 4 * _NODES].tolist()
-    rows = [row for row in order if np.isfinite(things[row]) and _in_the_way(survey, row) and possible(survey, row)]
-    return [survey.state.nodes.name(row) for row in rows[:_NODES]]
+    distance = things_missing(survey)
+    order = np.argsort(distance, kind="stable")[: 4 * _MAX_NODES].tolist()
+    rows = [
+        row for row in order if np.isfinite(distance[row]) and _blocked_by_pods(survey, row) and possible(survey, row)
+    ]
+    return [survey.state.nodes.name(row) for row in rows[:_MAX_NODES]]
 
 
 def _ignoring_pods(survey: Survey) -> set[str]:
@@ -68,7 +73,7 @@ def _ignoring_pods(survey: Survey) -> set[str]:
     return {name for name, one in filter_explainers(survey, FilterExplainer).items() if one.ignores_other_pods}
 
 
-def _in_the_way(survey: Survey, row: int) -> bool:
+def _blocked_by_pods(survey: Survey, row: int) -> bool:
     statuses = survey.statuses(row)
     by_pods = [status for status in statuses if status.code is Code.UNSCHEDULABLE]
     others = [status for status in statuses if status.code is not Code.UNSCHEDULABLE]
@@ -92,7 +97,7 @@ def victims(survey: Survey, node: str) -> Iterator[Victims]:
     plugins = {status.plugin for status in survey.statuses(row)}
     left = plugins & _ignoring_pods(survey)
     pods = _victims(survey, row, left)
-    if 0 < len(pods) <= _MOST_PODS:
+    if 0 < len(pods) <= _MAX_VICTIMS:
         yield Victims(tuple(pods), frozenset(plugins - left), frozenset(left))
 
 
@@ -106,13 +111,13 @@ def _victims(survey: Survey, row: int, left: Collection[str]) -> list[PodInfo]:
             trial.remove(pod)
         if filter_row(cycle, filters, row) is not None:
             return []
-        out = []
+        removed = []
         for one in by_importance(ranked(pods, time.time())):
             trial.restore(one.pod)
             if filter_row(cycle, filters, row) is not None:
                 trial.remove(one.pod)
-                out.append(one.pod)
-        return out
+                removed.append(one.pod)
+        return removed
 
 
 def options(survey: Survey, found: Sequence[Victims]) -> Iterator[Option]:
@@ -123,7 +128,7 @@ def options(survey: Survey, found: Sequence[Victims]) -> Iterator[Option]:
         best.setdefault(one.left, one)
     for one in best.values():
         change = removal(one.pods, solves=one.solves)
-        yield (replace(change, cost=change.cost + _ALIKE) if one.alike(pod) else change,)
+        yield (replace(change, cost=change.cost + _REPLICA_COST) if one.alike(pod) else change,)
         if not one.left and not one.alike(pod):
             yield from ((change,) for change in _by_priority(survey, one.pods, one.solves))
 
@@ -134,30 +139,30 @@ def _by_priority(survey: Survey, pods: Sequence[PodInfo], solves: frozenset[str]
     if needed is None:
         return
     pod, highest = survey.pod, needed - 1
-    whom = f"{listed([victim.key for victim in pods])} on {pods[0].node_name}"
+    targets = f"{listed([victim.key for victim in pods])} on {pods[0].node_name}"
     details = {"pods": ",".join(victim.key for victim in pods)}
     if pod.priority > highest:
         if pod.preemption_policy == "Never":
             yield Suggestion(
                 kind="preemptionPolicy",
                 details={**details, "preemptionPolicy": "PreemptLowerPriority"},
-                cost=_POLICY,
-                what=lambda _: f"preemptionPolicy: PreemptLowerPriority, which would let it preempt {whom},",
+                cost=_POLICY_COST,
+                what=lambda _: f"preemptionPolicy: PreemptLowerPriority, which would let it preempt {targets},",
                 solves=solves,
                 pod=_preempting,
                 gone=tuple(pods),
                 evicts=True,
             )
         return
-    if highest >= _HIGHEST:
+    if highest >= _MAX_USER_PRIORITY:
         return
     never = pod.preemption_policy == "Never"
     also = " and preemptionPolicy: PreemptLowerPriority" if never else ""
     yield Suggestion(
         kind="raisePriority",
         details={**details, "priority": str(highest + 1)},
-        cost=_PRIORITY + COST_PER_POD * len(pods),
-        what=lambda _: f"a priority above {highest}{also}, which would preempt {whom},",
+        cost=_PRIORITY_COST + COST_PER_POD * len(pods),
+        what=lambda _: f"a priority above {highest}{also}, which would preempt {targets},",
         solves=solves,
         pod=lambda pod: _preempting(replace(pod, spec=replace(pod.spec, priority=highest + 1))),
         gone=tuple(pods),

@@ -16,40 +16,40 @@ if TYPE_CHECKING:
     from scheduler.explain.whynot.suggestions.evict import Victims
     from scheduler.explain.whynot.verifier import Verifier
 
-_MOVE: Final = 40
-_EACH: Final = 5
-_TRIED: Final = 4
-"""Nodes, at most, whose pods are looked for a place for."""
+_MOVE_COST: Final = 40
+_COST_PER_POD: Final = 5
+_MAX_NODES: Final = 4
+"""The maximum number of nodes whose victims the search tries to relocate."""
 
 
 def to_try(pod: PodInfo, found: Sequence[Victims]) -> list[Victims]:
     """Return the victim sets to relocate, smallest and least important first, excluding the pod's replicas."""
-    able = [one for one in found if not one.left and not one.alike(pod)]
-    return sorted(able, key=lambda one: (len(one.pods), one.rank(pod)))[:_TRIED]
+    movable = [one for one in found if not one.left and not one.alike(pod)]
+    return sorted(movable, key=lambda one: (len(one.pods), one.rank(pod)))[:_MAX_NODES]
 
 
 def options(bench: Verifier, one: Victims) -> Iterator[Option]:
     """Suggest moving a node's victims, if each fits on another node."""
-    places = _elsewhere(bench, one.pods)
-    if places:
-        yield (_move(one, places),)
+    destinations = _destinations(bench, one.pods)
+    if destinations:
+        yield (_move(one, destinations),)
 
 
-def _elsewhere(verifier: Verifier, pods: Sequence[PodInfo]) -> list[list[str]]:
-    """Return the nodes that each of a node's pods would find once the pod is in their place; empty if one finds none.
+def _destinations(verifier: Verifier, pods: Sequence[PodInfo]) -> list[list[str]]:
+    """Return the other feasible nodes of each victim once the pod has replaced them; empty if any victim has none.
 
-    Those before it are on the first of theirs by then.
+    Each victim is assumed on its first feasible node before the next one is evaluated.
     """
-    state, left = verifier.state, pods[0].node_name
-    if any(state.pods.get(pod.uid) is not pod for pod in pods):  # it has changed since, or is gone
+    state, source = verifier.state, pods[0].node_name
+    if any(state.pods.get(pod.uid) is not pod for pod in pods):  # a victim has since changed or been deleted
         return []
     found = []
     with state.what_if() as trial:
         for pod in pods:
             trial.remove(pod)
-        trial.add(verifier.pod, left)
+        trial.add(verifier.pod, source)
         for pod in pods:
-            names = [name for name in Survey(state, verifier.profile, pod.on("")).names if name != left]
+            names = [name for name in Survey(state, verifier.profile, pod.on("")).names if name != source]
             if not names:
                 return []
             found.append(names)
@@ -57,26 +57,26 @@ def _elsewhere(verifier: Verifier, pods: Sequence[PodInfo]) -> list[list[str]]:
     return found
 
 
-def _move(one: Victims, places: Sequence[Sequence[str]]) -> Suggestion:
-    pods, left = one.pods, one.pods[0].node_name
+def _move(one: Victims, destinations: Sequence[Sequence[str]]) -> Suggestion:
+    pods, source = one.pods, one.pods[0].node_name
     return Suggestion(
         kind="movePods",
         details={
             "pods": ",".join(pod.key for pod in pods),
-            "from": left,
-            "to": ",".join(names[0] for names in places),
+            "from": source,
+            "to": ",".join(names[0] for names in destinations),
         },
-        cost=_MOVE + _EACH * len(pods),
-        what=partial(_words, [pod.key for pod in pods], left, places),
+        cost=_MOVE_COST + _COST_PER_POD * len(pods),
+        what=partial(_describe_move, [pod.key for pod in pods], source, destinations),
         solves=one.solves,
         gone=pods,
-        come=tuple(pod.on(names[0]) for pod, names in zip(pods, places, strict=True)),
+        come=tuple(pod.on(names[0]) for pod, names in zip(pods, destinations, strict=True)),
     )
 
 
-def _words(keys: Sequence[str], left: str, places: Sequence[Sequence[str]], nodes: object) -> str:
+def _describe_move(keys: Sequence[str], source: str, destinations: Sequence[Sequence[str]], nodes: object) -> str:
     del nodes
     if len(keys) == 1:
-        return f"moving {keys[0]} from {left} to {any_of(places[0])}, where it fits,"
-    where = [f"{key} to {names[0]}" for key, names in zip(keys, places, strict=True)]
-    return f"moving {listed(where, most=5)} from {left}, where they fit,"
+        return f"moving {keys[0]} from {source} to {any_of(destinations[0])}, where it fits,"
+    where = [f"{key} to {names[0]}" for key, names in zip(keys, destinations, strict=True)]
+    return f"moving {listed(where, most=5)} from {source}, where they fit,"

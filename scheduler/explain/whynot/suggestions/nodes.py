@@ -27,9 +27,9 @@ if TYPE_CHECKING:
     from scheduler.framework.explain.survey import Survey
 
 _COST: Final = 60
-_ELSEWHERE: Final = 5
-_MOST: Final = 12
-_MIX: Final = np.int64(6_364_136_223_846_793_005)
+_VARIANT_COST: Final = 5
+_MAX_TEMPLATES: Final = 12
+_HASH_MULTIPLIER: Final = np.int64(6_364_136_223_846_793_005)
 POOLS: Final = (
     "cloud.google.com/gke-nodepool",
     "eks.amazonaws.com/nodegroup",
@@ -40,20 +40,20 @@ POOLS: Final = (
     "node-pool",
     "pool",
 )
-"""Labels that name the pool of a node, as clouds and autoscalers set them."""
-_TYPES: Final = ("node.kubernetes.io/instance-type", "beta.kubernetes.io/instance-type")
+"""The labels that cloud providers and autoscalers use to name a node's pool."""
+_INSTANCE_TYPE_LABELS: Final = ("node.kubernetes.io/instance-type", "beta.kubernetes.io/instance-type")
 
 
 def options(survey: Survey) -> Iterator[Option]:
     """Suggest a new node of each existing type, and the variants of it that plugins propose."""
     kinds: dict[tuple[str, str, str], list[Node]] = {}
-    for row in _models(survey):
+    for row in _template_rows(survey):
         node = survey.state.nodes.node(row)
         key = pool_of(node), str(sorted(node.status.allocatable.items())), str(node.spec.taints)
         kinds.setdefault(key, []).append(node)
-    for place, nodes in enumerate(kinds.values()):
-        yield tuple(_change(survey, node, "") for node in nodes)
-        yield from _variants(survey, nodes, most_common=not place)
+    for index, nodes in enumerate(kinds.values()):
+        yield tuple(_add_node(survey, node, "") for node in nodes)
+        yield from _variants(survey, nodes, most_common=not index)
 
 
 def _variants(survey: Survey, like: Sequence[Node], *, most_common: bool) -> list[Option]:
@@ -61,64 +61,64 @@ def _variants(survey: Survey, like: Sequence[Node], *, most_common: bool) -> lis
     for name, explainer in filter_explainers(survey, FilterExplainer).items():
         with isolated(survey.errors, name):
             for variant in explainer.node_variants(survey, like, most_common):
-                change = _change(survey, like[0], variant.zone, variant.labels, variant.allocatable)
+                change = _add_node(survey, like[0], variant.zone, variant.labels, variant.allocatable)
                 found.append((checked(variant.order, int), attributed(change, name)))
     return [(change,) for _, change in sorted(found, key=lambda item: item[0])]
 
 
-def _models(survey: Survey) -> list[int]:
+def _template_rows(survey: Survey) -> list[int]:
     """Return a row for each combination of pool, zone, size and taints, the most common first."""
     table = survey.state.nodes
     rows = np.flatnonzero(survey.live & is_healthy(survey))
     if not len(rows):
         rows = np.flatnonzero(survey.live)
-    keys = (*POOLS, *_TYPES, ZONE_LABEL)
+    keys = (*POOLS, *_INSTANCE_TYPE_LABELS, ZONE_LABEL)
     columns = [table.labels(key).ids[rows].astype(np.int64) for key in keys]
     columns.append(table.taints.ids[rows].astype(np.int64))
     sizes = table.allocatable[:, rows]
-    # Nodes of one type differ by what the kubelet keeps for itself: to a hundredth they are alike.
+    # Nodes of one type differ slightly in what the kubelet reserves, so compare sizes to about 1%.
     rough = np.where(sizes > 100, np.round(np.log(np.maximum(sizes, 1)) * 100).astype(np.int64), sizes)
-    mixed = np.zeros(len(rows), np.int64)
+    hashes = np.zeros(len(rows), np.int64)
     for column in (*columns, *rough):
-        mixed = mixed * _MIX + column  # wraps around: two kinds that come to the same number are most unlikely
-    _, first, counts = np.unique(mixed, return_index=True, return_counts=True)
+        hashes = hashes * _HASH_MULTIPLIER + column  # a hash: it may overflow, and collisions are very unlikely
+    _, first, counts = np.unique(hashes, return_index=True, return_counts=True)
     order = sorted(zip(counts.tolist(), first.tolist(), strict=True), key=lambda item: (-item[0], item[1]))
-    return [int(rows[place]) for _, place in order[:_MOST]]
+    return [int(rows[index]) for _, index in order[:_MAX_TEMPLATES]]
 
 
 def pool_of(node: Node) -> str:
     """Return the pool that a node belongs to, else its type, else ""."""
     labels = node.metadata.labels
-    return next((labels[key] for key in (*POOLS, *_TYPES) if labels.get(key)), "")
+    return next((labels[key] for key in (*POOLS, *_INSTANCE_TYPE_LABELS) if labels.get(key)), "")
 
 
-def _change(
+def _add_node(
     survey: Survey,
     like: Node,
     zone: str,
-    more: Mapping[str, str] = NO_LABELS,
+    extra_labels: Mapping[str, str] = NO_LABELS,
     larger: Mapping[str, str] = NO_LABELS,
 ) -> Suggestion:
     name = f"new-{uuid.uuid4().hex[:8]}"
     old = like.metadata.name
     labels = {key: name if value == old else value for key, value in like.metadata.labels.items()}
-    labels.update({**more, HOSTNAME_LABEL: name})
+    labels.update({**extra_labels, HOSTNAME_LABEL: name})
     if zone:
         labels.update((key, zone) for key in ZONES if key in labels or key == ZONE_LABEL)
     node = made_healthy(replace(like, metadata=replace(like.metadata, name=name, uid=name, labels=labels)))
     allocatable = {**node.status.allocatable, **larger}
     node = replace(node, status=replace(node.status, images=(), allocatable=allocatable))
     objects = collect(survey, FilterExplainer, lambda explainer: explainer.node_objects(survey, like, node))
-    pool, place = pool_of(like), labels.get(ZONE_LABEL, "")
-    details = {"like": old, **more, **larger}
+    pool, node_zone = pool_of(like), labels.get(ZONE_LABEL, "")
+    details = {"like": old, **extra_labels, **larger}
     if pool:
         details["pool"] = pool
-    if place:
-        details["zone"] = place
-    kind = f"{pool} (such as {old})" if pool and not more and not larger else old
-    where = f" but in {zone_text(zone)}" if zone else f" in {zone_text(place)}" if place and pool else ""
-    if more:
-        where += f" but labelled {','.join(f'{key}={value}' for key, value in sorted(more.items()))}"
+    if node_zone:
+        details["zone"] = node_zone
+    kind = f"{pool} (such as {old})" if pool and not extra_labels and not larger else old
+    where = f" but in {zone_text(zone)}" if zone else f" in {zone_text(node_zone)}" if node_zone and pool else ""
+    if extra_labels:
+        where += f" but labelled {','.join(f'{key}={value}' for key, value in sorted(extra_labels.items()))}"
 
     if larger:
         amounts = [f"{amount} {resource_word(resource)}" for resource, amount in larger.items()]
@@ -126,13 +126,13 @@ def _change(
     return Suggestion(
         kind="addNode",
         details=details,
-        cost=_COST + (_ELSEWHERE if zone or more or larger else 0),
+        cost=_COST + (_VARIANT_COST if zone or extra_labels or larger else 0),
         what=lambda _: f"one more node like {kind}{where}",
         solves=frozenset(survey.codes),
         new=(node,),
         come=tuple(_pods_of_node(survey, old, name)),
         objects=(*_csi_node(survey, old, name), *objects),
-        merge=None if zone or more or larger else partial(_merged, kind),
+        merge=None if zone or extra_labels or larger else partial(_merged, kind),
     )
 
 
