@@ -162,6 +162,10 @@ manifests: $(VENV)/.dev ## render charts/berth into deploy/berth.yaml
 	"$$($(BIN)/python -m e2e.tools path helm)" template berth charts/berth --namespace kube-system \
 	  --skip-tests --include-crds > deploy/berth.yaml
 
+.PHONY: reference
+reference: $(VENV)/.dev ## write the reference of commands, feature gates and metrics in docs/ from the code
+	$(BIN)/python -m tests.docs.reference
+
 krew: ## make the krew plugin's archive and manifest (SITE=https://... where the project is published)
 	$(PYTHON) deploy/krew/release.py $(SITE)
 

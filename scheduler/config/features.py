@@ -22,51 +22,54 @@ if TYPE_CHECKING:
 ALL_ALPHA: Final = "AllAlpha"
 ALL_BETA: Final = "AllBeta"
 
+_NO_EFFECT: Final = "None. The gate changes only kube-scheduler's internals."
+
+#: What each scheduler gate does when it is on. `make reference` writes these texts to docs/reference-gates.md.
+GATE_EFFECTS: Final[Mapping[str, str]] = {
+    "CompositePodGroup": "Pod groups can be nested in CompositePodGroups.",
+    "DRAAdminAccess": "A claim can request administrative access to devices that are in use.",
+    "DRAConsumableCapacity": "Several claims can share the capacity of one device.",
+    "DRADerivedAttributes": "Device allocation supports derived attributes.",
+    "DRADeviceBindingConditions": "A bind waits for the binding conditions of the pod's devices.",
+    "DRADeviceCompatibilityGroups": "Devices that share counters must have a compatibility group in common.",
+    "DRADeviceTaintRules": "DeviceTaintRules add taints to devices.",
+    "DRADeviceTaints": "A tainted device is allocated only to claims that tolerate the taint.",
+    "DRAExtendedResource": "Devices can satisfy requests for extended resources.",
+    "DRAFractionalCapacityRange": "The range of a capacity request policy can be fractional.",
+    "DRAListTypeAttributes": "Device attributes can be lists.",
+    "DRANodeAllocatableResources": "Devices can provide a node's allocatable resources.",
+    "DRAOptionalNodeOperations": "A device can declare that it needs no preparation on the node.",
+    "DRAPartitionableDevices": "Partitions of a device consume shared counters.",
+    "DRAPrioritizedList": "A device request can list alternatives in order of preference.",
+    "DRAResourceClaimDeviceStatus": "Drivers report the status of devices in their claims.",
+    "DRASchedulerFilterTimeout": "The search for devices on a node has a time limit.",
+    "DRAWorkloadResourceClaims": "A claim can be reserved for a whole PodGroup.",
+    "DynamicResourceAllocation": "The scheduler allocates devices to ResourceClaims.",
+    "GenericWorkload": "The pods of a Kubernetes PodGroup are scheduled together (docs/gangs.md).",
+    "InPlacePodLevelResourcesVerticalScaling": "Pod-level resources can be resized while the pod runs.",
+    "InPlacePodVerticalScaling": "Container resources can be resized while the pod runs.",
+    "InPlacePodVerticalScalingSchedulerPreemption": "A deferred resize can preempt other pods.",
+    "InterPodAffinityHostnameFastPath": _NO_EFFECT,
+    "MatchLabelKeysInPodTopologySpread": "Spread constraints use `matchLabelKeys`.",
+    "NodeDeclaredFeatures": "A node must declare the features that the pod needs.",
+    "NodeInclusionPolicyInPodTopologySpread": "Spread constraints use `nodeAffinityPolicy` and `nodeTaintsPolicy`.",
+    "NominatedNodeNameForExpectation": "A pod that waits at Permit or PreBind is nominated to its node.",
+    "OpportunisticBatching": "Only the batching metrics change (docs/differences.md).",
+    "PodGroupPreemptionPolicy": "A PodGroup can set its own preemption policy.",
+    "PodLevelResources": "A pod can request resources as a whole.",
+    "SchedulerAsyncAPICalls": _NO_EFFECT,
+    "SchedulerAsyncPreemption": "If false, all victims are deleted at once and the preemptor is not gated meanwhile.",
+    "SchedulerPopFromBackoffQ": "Pods in backoff are tried when the active queue is empty.",
+    "SchedulerPreQueueingHints": _NO_EFFECT,
+    "StorageCapacityScoring": "VolumeBinding scores nodes by storage capacity.",
+    "TaintTolerationComparisonOperators": "Tolerations accept the operators `Lt` and `Gt`.",
+    "TopologyAwareWorkloadScheduling": "A PodGroup can be placed within one topology domain (docs/gangs.md).",
+    "VolumeAttributesClass": "Volume binding considers a claim's VolumeAttributesClass.",
+    "VolumeLimitScaling": "A node can be rejected for lacking a volume's CSI driver.",
+}
+
 #: Gates that kube-scheduler's own code (pkg/scheduler) asks about; the others concern other components only.
-SCHEDULER_GATES: Final = frozenset(
-    {
-        "CompositePodGroup",
-        "DRAAdminAccess",
-        "DRAConsumableCapacity",
-        "DRADerivedAttributes",
-        "DRADeviceBindingConditions",
-        "DRADeviceCompatibilityGroups",
-        "DRADeviceTaintRules",
-        "DRADeviceTaints",
-        "DRAExtendedResource",
-        "DRAFractionalCapacityRange",
-        "DRAListTypeAttributes",
-        "DRANodeAllocatableResources",
-        "DRAOptionalNodeOperations",
-        "DRAPartitionableDevices",
-        "DRAPrioritizedList",
-        "DRAResourceClaimDeviceStatus",
-        "DRASchedulerFilterTimeout",
-        "DRAWorkloadResourceClaims",
-        "DynamicResourceAllocation",
-        "GenericWorkload",
-        "InPlacePodLevelResourcesVerticalScaling",
-        "InPlacePodVerticalScaling",
-        "InPlacePodVerticalScalingSchedulerPreemption",
-        "InterPodAffinityHostnameFastPath",
-        "MatchLabelKeysInPodTopologySpread",
-        "NodeDeclaredFeatures",
-        "NodeInclusionPolicyInPodTopologySpread",
-        "NominatedNodeNameForExpectation",
-        "OpportunisticBatching",
-        "PodGroupPreemptionPolicy",
-        "PodLevelResources",
-        "SchedulerAsyncAPICalls",
-        "SchedulerAsyncPreemption",
-        "SchedulerPopFromBackoffQ",
-        "SchedulerPreQueueingHints",
-        "StorageCapacityScoring",
-        "TaintTolerationComparisonOperators",
-        "TopologyAwareWorkloadScheduling",
-        "VolumeAttributesClass",
-        "VolumeLimitScaling",
-    }
-)
+SCHEDULER_GATES: Final = frozenset(GATE_EFFECTS)
 
 #: The scheduler gates that Berth accepts with either value. It implements both behaviours, or the gate changes only
 #: kube-scheduler's internals and not its decisions.

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Sequence
 
 _TLS_VERSIONS: Final = ("VersionTLS10", "VersionTLS11", "VersionTLS12", "VersionTLS13")
-_CONFIG_WINS: Final = "Deprecated in favour of the configuration, and without effect when --config is given."
+_CONFIG_WINS: Final = "Ignored with --config."
 
 
 def go_bool(text: str) -> bool:
@@ -170,7 +170,7 @@ _GROUPS: Final[dict[str, tuple[_Flag, ...]]] = {
             f"Content type shown in the configuration; requests use JSON. {_CONFIG_WINS}",
             "application/vnd.kubernetes.protobuf",
         ),
-        _Flag("profiling", f"Serve profiles of the process. {_CONFIG_WINS}", "true", go_bool),
+        _Flag("profiling", f"Serve task stacks at /debug/tasks. {_CONFIG_WINS}", "true", go_bool),
         _Flag("contention-profiling", f"Shown in the configuration only. {_CONFIG_WINS}", "true", go_bool),
         _Flag(
             "pod-max-in-unschedulable-pods-duration",
@@ -216,6 +216,14 @@ _REFUSED: Final = {
 _NO_EFFECT_SWITCHES: Final = frozenset(
     {"disable-http2-serving", "permit-address-sharing", "log-json-split-stream", "log-text-split-stream"}
 )
+_METAVARS: Final[dict[Callable[[str], Any], str]] = {
+    address: "IP",
+    duration: "DURATION",
+    seconds: "DURATION",
+    finite: "N",
+    int: "N",
+    int32: "N",
+}
 
 
 def add_scheduler_flags(parser: argparse.ArgumentParser) -> None:
@@ -256,5 +264,6 @@ def _add(group: argparse._ArgumentGroup, flag: _Flag) -> None:
     else:
         settings |= {"type": flag.type, "choices": flag.choices}
         if flag.choices is None:
-            settings["metavar"] = "VALUE"
+            is_file = flag.name.endswith(("config", "-file", "config-to"))
+            settings["metavar"] = "FILE" if is_file else _METAVARS.get(flag.type, "VALUE")
     group.add_argument(*names, **settings)

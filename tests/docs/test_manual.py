@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-import pytest
 from markdown_it import MarkdownIt
 
 from scheduler.cli.main import main
@@ -28,15 +27,9 @@ def test_configuration_samples_are_valid(tmp_path: Path) -> None:
         assert main(["config", "--config", str(file)]) == 2
 
 
-@pytest.mark.parametrize(
-    ("sources", "pattern"),
-    [
-        pytest.param("scheduler/metrics/*.py", r'"(berth_(?!observed_)\w+)"', id="metrics"),
-        pytest.param("charts/berth/templates/*.yaml", r"- alert: (\w+)", id="alerts"),
-    ],
-)
-def test_operations_page_lists_every_name(sources: str, pattern: str) -> None:
-    names = {name for file in ROOT.glob(sources) for name in re.findall(pattern, file.read_text(encoding="utf-8"))}
+def test_operations_page_lists_every_alert() -> None:
+    files = ROOT.glob("charts/berth/templates/*.yaml")
+    names = {name for file in files for name in re.findall(r"- alert: (\w+)", file.read_text(encoding="utf-8"))}
     assert names
     assert names - set(re.findall(r"\w+", (ROOT / "docs/operations.md").read_text(encoding="utf-8"))) == set()
 
