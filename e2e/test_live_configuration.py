@@ -196,7 +196,7 @@ def test_without_the_resource_the_scheduler_runs_on_and_says_so_once(
         wait_until("the resource to be gone", lambda: not served(control_plane))
     with Berth(control_plane, FLAG, name="without") as berth:
         assert place(control_plane, namespace, "spread-1") == empty
-        assert berth.log.count("SchedulerProfiles are not installed") == 1
+        assert berth.log.count("the SchedulerProfile CRD is not installed") == 1
 
 
 def test_a_changed_file_is_taken_up_and_a_bad_one_is_not(

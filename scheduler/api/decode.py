@@ -53,7 +53,7 @@ def decode_object(raw: Input) -> Model:
     kind = KINDS.get((envelope.api_version, envelope.kind))
     if kind is None:
         shown = f"apiVersion {envelope.api_version!r} and kind {envelope.kind!r}"
-        raise DecodeError(f"{shown} are of no object that scheduling reads")
+        raise DecodeError(f"{shown} do not identify a kind that the scheduler reads")
     return decode_as(kind, raw)
 
 

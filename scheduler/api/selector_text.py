@@ -27,7 +27,7 @@ def selector_from_text(text: str) -> Selector:
         elif match := _EXISTS.match(text, place):
             operator, key, values = (DOES_NOT_EXIST if match[1] else EXISTS), match[2], ()
         else:
-            raise SelectorError([f"{text!r} is not a label selector: see {text[place:]!r}"])
+            raise SelectorError([f"{text!r} is not a label selector: invalid syntax at {text[place:]!r}"])
         place = match.end()
         if place < len(text):
             if text[place] != ",":

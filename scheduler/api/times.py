@@ -38,7 +38,7 @@ def parse_time(text: str) -> float:
     seconds = (moment - _EPOCH) // timedelta(seconds=1) + eras * _ERA_SECONDS
     if sign is not None:
         if int(hours) > 24 or int(minutes) > 59:
-            raise ValueError(f"{text!r} is not a time: its zone is out of range")
+            raise ValueError(f"{text!r} is not a time: its time zone offset is out of range")
         offset = int(hours) * 3600 + int(minutes) * 60
         seconds -= offset if sign == "+" else -offset
     if not fraction:

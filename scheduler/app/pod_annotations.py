@@ -157,8 +157,8 @@ class Annotator:
         elif not self._forbidden:
             self._forbidden = True
             log.error(
-                "Pods can't be annotated (--annotate-decisions): %s. It needs permission to get and patch pods, which "
-                "the chart gives with annotateDecisions.enabled",
+                "Pods can't be annotated (--annotate-decisions): %s. The scheduler needs permission to get and patch "
+                "pods: set the chart value annotateDecisions.enabled",
                 error,
             )
 

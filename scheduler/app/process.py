@@ -39,8 +39,8 @@ async def _run(settings: Settings) -> int:
     log.info("Starting Berth %s, which decides as kube-scheduler %s does", __version__, KUBERNETES_VERSION)
     if compiled is None:
         log.warning(
-            "Berth was built without a C compiler: it decides the same, but takes longer where many templates take "
-            "turns"
+            "Berth was built without a C compiler: decisions are the same, but scheduling is slower when pods of many "
+            "templates are interleaved"
         )
     for warning in settings.warnings:
         log.warning("%s", warning)
@@ -65,7 +65,7 @@ class StopSignals:
         """Handle a signal."""
         name = signal.Signals(number).name
         if self._received:
-            log.warning("%s again: ending at once", name)
+            log.warning("%s received again: exiting immediately", name)
             self._leave(_AT_ONCE)
             return
         self._received = True

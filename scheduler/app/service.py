@@ -165,7 +165,7 @@ class SchedulerService:
                     backlog=self._operators.backlog,
                 )
                 await watch
-        log.info("Berth has ended")
+        log.info("Berth has stopped")
         return ending.code
 
     # parts

@@ -129,7 +129,7 @@ async def _access(settings: Settings, stack: AsyncExitStack) -> Access:
 
 async def _reviewer(what: str, kubeconfig: str, settings: Settings, stack: AsyncExitStack) -> Session | None:
     if not kubeconfig and not os.environ.get("KUBERNETES_SERVICE_HOST"):
-        log.warning("no --%s-kubeconfig: only paths that are open to all can be read", what)
+        log.warning("--%s-kubeconfig is not set: only --authorization-always-allow-paths can be read", what)
         return None
     # If this is the scheduler's own kubeconfig, its current context may be another cluster than the scheduled one.
     own = kubeconfig_paths(settings.config.client_connection.kubeconfig)

@@ -44,7 +44,7 @@ def supported_gates(texts: Iterable[str]) -> tuple[FeatureGates, list[str]]:
     gates = FeatureGates.parse(*texts)
     if unsupported := gates.unsupported():
         listed = ", ".join(unsupported)
-        raise FeatureGateError(f"--feature-gates: not supported by Berth: {listed}; `berth config features` lists all")
+        raise FeatureGateError(f"--feature-gates: not supported by Berth: {listed}; see `berth config features`")
     return gates, gates.warnings()
 
 

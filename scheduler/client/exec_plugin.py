@@ -106,7 +106,7 @@ class ExecPlugin(HeaderSource):
         """Return the plugin's output. It inherits stderr for its prompts."""
         config = self._config
         if not config.command or config.api_version not in _VERSIONS:
-            raise AuthError(f"it needs a command, and apiVersion {' or '.join(_VERSIONS)}")
+            raise AuthError(f"command must be set, and apiVersion must be {' or '.join(_VERSIONS)}")
         interactive = config.interactive_mode != "Never" and os.isatty(0)
         if config.interactive_mode == "Always" and not interactive:
             raise AuthError("interactiveMode is Always, but standard input is not a terminal")

@@ -125,7 +125,7 @@ class Informer(Generic[T]):
         Repeated calls accumulate. Raises ValueError if the informer already has objects.
         """
         if self._versions:
-            raise ValueError(f"whole {self.resource.plural} were asked for after objects were discarded")
+            raise ValueError(f"the full JSON of {self.resource.plural} was requested after objects were discarded")
         self._json_predicates.append(wanted)
         self._omitted_fields.update(leave_out)
 

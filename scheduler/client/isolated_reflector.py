@@ -49,7 +49,7 @@ class IsolatedReflector(Reflector[T]):
         """Report a list that has delivered nothing so far. It continues, and clears the error if it succeeds."""
         if not self._version and self._received == received and not self._silent:
             self._silent = True
-            self._unavailable(f"the list has had no result for {_PATIENCE:g} s")
+            self._unavailable(f"the list request has returned nothing for {_PATIENCE:g} s")
 
     def _end_list(self, version: str) -> None:
         self._silent = False

@@ -98,7 +98,7 @@ class Polls:
                     self._fetched.clear()
                     await self._fetched.wait()
         except TimeoutError:
-            log.warning("Scheduling starts before all data of plugins has been fetched")
+            log.warning("Timed out waiting for the plugins' first fetch; scheduling starts without the missing data")
 
     def _wanted(self) -> set[Poll[Any]]:
         return set(self._active()).union(*self._kept.values())

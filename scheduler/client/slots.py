@@ -96,7 +96,7 @@ class Slots:
 
     def __init__(self, limit: int, *, reserved: int = 0) -> None:
         if not 0 <= reserved < limit:
-            raise ValueError(f"of {limit} slots, {reserved} can't be reserved")
+            raise ValueError(f"cannot reserve {reserved} of {limit} slots")
         self._limit = limit
         self._unreserved = limit - reserved
         self._holders: dict[Slot, _Lane] = {}

@@ -23,7 +23,7 @@ class AliasBudget:
         self._characters += characters
         if self._values > MAX_ALIAS_VALUES or self._characters > MAX_ALIAS_CHARACTERS:
             limit = f"{MAX_ALIAS_VALUES:,} values or {MAX_ALIAS_CHARACTERS:,} characters"
-            raise ValueError(f"aliases repeat too much: the limit is {limit}")
+            raise ValueError(f"YAML aliases expand to too much data: the limit is {limit}")
 
     def spend_document(self, root: yaml.Node) -> None:
         """Count the aliases of a composed document. Raises ValueError past a limit."""

@@ -124,7 +124,7 @@ def _parse_yaml(text: str, source: str, *, keep_floats: bool) -> Any:
         raise ConfigError(source, loader.problems)
     filled = [document for document in documents if document is not None]
     if len(filled) > 1:
-        raise ConfigError(source, [plain(f"holds {len(filled)} documents where one is expected")])
+        raise ConfigError(source, [plain(f"expected one YAML document, found {len(filled)}")])
     return filled[0] if filled else None
 
 

@@ -250,9 +250,11 @@ class Scheduler:
         name = profile.name
         previous = self.profiles.get(name)
         if previous is None:
-            raise ValueError(f'there is no profile "{name}", and none can be added while the scheduler runs')
+            raise ValueError(f'profile "{name}" does not exist, and adding a profile requires a restart')
         if profile.queue_sort != previous.queue_sort:
-            raise ValueError(f'profile "{name}" would sort the queue otherwise, which all profiles share')
+            raise ValueError(
+                f'profile "{name}" cannot change the QueueSort plugin, because all profiles share one queue'
+            )
         self.lock.call(self._replace_profile, profile)
 
     def _replace_profile(self, profile: Profile) -> None:

@@ -34,11 +34,11 @@ def discover(in_tree: Mapping[str, Factory], found: Iterable[EntryPoint] | None 
     sources: dict[str, EntryPoint] = {}
     for entry in entry_points(group=GROUP) if found is None else found:
         if entry.name in in_tree and not getattr(in_tree[entry.name], "replaceable", False):
-            raise ValueError(f'{_origin(entry)}: plugin "{entry.name}" has the name of one of Berth\'s own; rename it')
+            raise ValueError(f'{_origin(entry)}: plugin "{entry.name}" has the name of an in-tree plugin; rename it')
         other = sources.get(entry.name)
         if other is not None and (other.value, _package(other)) != (entry.value, _package(entry)):
             raise ValueError(
-                f'plugin "{entry.name}" is there twice, from {_origin(other)} and from {_origin(entry)}; uninstall one'
+                f'plugin "{entry.name}" is registered twice, by {_origin(other)} and by {_origin(entry)}; uninstall one'
             )
         sources[entry.name] = entry
         factories[entry.name] = _Installed(entry)
@@ -69,9 +69,9 @@ class _Installed(ArgsProvider):
     def __call__(self, args: Any, handle: Handle) -> Plugin:
         plugin = self._load()(args, handle)
         if not isinstance(plugin, Plugin):
-            raise ValueError(f"{_origin(self._entry)} made a {type(plugin).__name__}, which is no plugin")
+            raise ValueError(f"{_origin(self._entry)} returned {type(plugin).__name__}, expected a Plugin")
         if plugin.name != self._entry.name:
-            raise ValueError(f'{_origin(self._entry)} made a plugin that calls itself "{plugin.name}"')
+            raise ValueError(f'{_origin(self._entry)} returned a plugin named "{plugin.name}"; the names must match')
         return plugin
 
     def _load(self) -> Any:
@@ -80,7 +80,7 @@ class _Installed(ArgsProvider):
         except (ImportError, AttributeError) as exc:
             raise ValueError(f"{_origin(self._entry)} can't be loaded: {exc}") from exc
         if not callable(factory):
-            raise ValueError(f"{_origin(self._entry)} is not a function that makes the plugin")
+            raise ValueError(f"{_origin(self._entry)} is not callable; it must be a plugin factory")
         return factory
 
 

@@ -74,7 +74,9 @@ class PodGroupCycle:
             return f"{name} does not exist"
         live = self._state.members.of(group.key).live
         counts = f"existing: {len(live)}, scheduled: {len(self._groups.scheduled(group.key))}"
-        text = f"{name} has minCount {group.min_count} ({counts})" if group.is_gang else f"{name} is no gang ({counts})"
+        text = (
+            f"{name} has minCount {group.min_count} ({counts})" if group.is_gang else f"{name} is not a gang ({counts})"
+        )
         pending = filter(None, map(self._scheduler.unscheduled.get, live))
         for entry in filter(None, (self._queue.get(other.namespace, other.name) for other in pending)):
             if entry.rejectors - _BY_GROUP and entry.attempts and not entry.gated:

@@ -47,8 +47,8 @@ DECISION_RECORDS = Spec(
 DECISION_ANNOTATIONS = Spec(
     "berth_decision_annotations_total",
     "ALPHA",
-    "Number of scheduling attempts that were to be written to the annotations of their pods, by result: written, "
-    "failed, or dropped (too many were waiting, the record or the pod was gone, or there was no room).",
+    "Number of scheduling attempts queued for writing to pod annotations, by result: written, "
+    "failed, or dropped (the queue was full, the record or the pod was gone, or the annotation did not fit).",
     labels=("result",),
 )
 DECISION_RECORDS_BYTES = Spec(

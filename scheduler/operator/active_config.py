@@ -174,7 +174,7 @@ class ActiveConfiguration:
             running = self._scheduler.profiles[name]
             (sorter,), (now,) = profile.queue_sort, running.queue_sort
             if sorter.name != now.name or profile.arguments.get(now.name) != running.arguments.get(now.name):
-                detail = f"the queue is sorted by {now.name} while the scheduler runs; another order needs a restart"
+                detail = f"changing the QueueSort plugin ({now.name}) or its arguments requires a restart"
                 problems.append(plain(detail, f"profiles[{place}].plugins.queueSort"))
         if problems:
             raise ConfigError(source, problems)

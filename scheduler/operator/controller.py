@@ -161,7 +161,7 @@ class ProfileOperator:
     def _log_read_error(self, problem: Exception) -> None:
         """Log why the resources cannot be read, unless the reason is unchanged."""
         if isinstance(problem, ApiError) and problem.status == _NOT_FOUND:
-            text = "SchedulerProfiles are not installed here (the chart has their CRD); using the configuration file"
+            text = "the SchedulerProfile CRD is not installed (the chart includes it); using the configuration file"
         elif isinstance(problem, ApiError) and problem.status == _FORBIDDEN:
             text = f"no permission to read SchedulerProfiles; profiles are unchanged: {problem}"
         else:

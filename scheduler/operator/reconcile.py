@@ -202,7 +202,12 @@ class ProfileResources:
         for name in change.profiles:
             if name in active:
                 accepted, resource = active[name]
-                log.info("Profile %s is now SchedulerProfile %s (%d)", name, resource.name, accepted.generation)
+                log.info(
+                    "Profile %s now comes from SchedulerProfile %s (generation %d)",
+                    name,
+                    resource.name,
+                    accepted.generation,
+                )
             else:
                 log.info("Profile %s now comes from the configuration file", name)
 

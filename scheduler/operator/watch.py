@@ -90,7 +90,7 @@ async def watch_resource(
 def _read_only_session(connection: Connection) -> aiohttp.ClientSession:
     async def reject_write(_session: object, _context: object, request: aiohttp.TraceRequestStartParams) -> None:
         if request.method != "GET":
-            log.warning("kopf's %s of %s was not sent: kopf may only read", request.method, request.url.path)
+            log.warning("Blocked kopf's request %s %s: kopf may only read", request.method, request.url.path)
             raise PermissionError("kopf may only read")
 
     guard = aiohttp.TraceConfig()

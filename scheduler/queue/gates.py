@@ -131,7 +131,7 @@ class Gates:
         entry.gating_events = events
         entry.unschedulable_plugins |= {plugin.name}
         if status.code is Code.ERROR and status.message != entry.last_message:
-            log.error("Plugin %s failed to judge pod %s: %s", plugin.name, entry.pod.key, status.message)
+            log.error("PreEnqueue plugin %s failed for pod %s: %s", plugin.name, entry.pod.key, status.message)
         entry.last_message = status.message
 
 

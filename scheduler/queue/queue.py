@@ -147,7 +147,7 @@ class SchedulingQueue(Placement):
                 entry.history.note(history.POPPED, self._clock(), event=event)
             if self._in_flight.add(entry):
                 return entry
-            log.error("Pod %s is tracked in several places of the scheduler; discarding the one popped", entry.pod.key)
+            log.error("Pod %s is already in flight; discarding the duplicate popped from the queue", entry.pod.key)
 
     def attempt(self, entry: QueuedPod, run: Callable[[QueuedPod], None]) -> None:
         """Call `run` with a popped entry, and charge its time to the throttle."""

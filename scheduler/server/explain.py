@@ -206,7 +206,7 @@ class ExplainApi:
         for pattern, handler in self._routes.items():
             if len(pattern) == len(parts) and all(p in ("*", part) for p, part in zip(pattern, parts, strict=True)):
                 return handler, tuple(part for p, part in zip(pattern, parts, strict=True) if p == "*")
-        raise ExplainError(404, "noSuchPath", f"there is nothing at this path: {ROOT}/openapi.json lists all paths")
+        raise ExplainError(404, "noSuchPath", f"unknown path: {ROOT}/openapi.json lists all paths")
 
     # One method a path.
 
@@ -219,7 +219,7 @@ class ExplainApi:
 
     async def _decision(self, request: web.BaseRequest, arguments: tuple[str, ...]) -> Decision:
         _parameters(request)
-        number = _number("the id of a decision", arguments[0])
+        number = _number("decision id", arguments[0])
         found = self._provider.decision(number)
         if found is None:
             what = f"decision {number} is unknown or no longer stored: {ROOT}/decisions lists the stored ones"
@@ -228,7 +228,7 @@ class ExplainApi:
 
     async def _comparison(self, request: web.BaseRequest, arguments: tuple[str, ...]) -> NodeComparison:
         other = _parameters(request, "other").get("other", "")
-        number = _number("the id of a decision", arguments[0])
+        number = _number("decision id", arguments[0])
         found = self._provider.comparison(number, _name(other) if other else "")
         if found is None:
             what = f"decision {number} is not stored, chose no node, or has no other node named {other!r}"
@@ -297,14 +297,14 @@ class ExplainApi:
         name = _name(arguments[0])
         found = self._provider.node(name)
         if found is None:
-            raise ExplainError(404, "unknownNode", f"the scheduler knows no node {name!r}: {ROOT}/nodes lists all")
+            raise ExplainError(404, "unknownNode", f"node {name!r} not found: {ROOT}/nodes lists all nodes")
         return found
 
     async def _search(self, request: web.BaseRequest, _: tuple[str, ...]) -> Found:
         parameters = _parameters(request, "text", "limit")
         text = parameters.get("text", "")
         if not 1 <= len(text) <= _LONGEST:
-            what = f"text: a part of a name is needed, of 1 to {_LONGEST} characters"
+            what = f"text: must be part of a name, with 1 to {_LONGEST} characters"
             raise ExplainError(400, "badParameter", what)
         return self._provider.find(text, _limit(parameters, 20, _MOST_FOUND))
 
@@ -344,8 +344,8 @@ def choice_of(parameters: Mapping[str, str]) -> Choice:
 def _parameters(request: web.BaseRequest, *known: str) -> dict[str, str]:
     for name in request.query:
         if name not in known:
-            takes = f"this path takes {', '.join(known)}" if known else "this path takes none"
-            raise ExplainError(400, "badParameter", f"{name!r} is not a parameter here: {takes}")
+            takes = f"this path takes {', '.join(known)}" if known else "this path takes no parameters"
+            raise ExplainError(400, "badParameter", f"unknown parameter {name!r}: {takes}")
     return dict(request.query)
 
 
@@ -369,5 +369,5 @@ def _name(text: str) -> str:
 
 
 def _unknown_pod(namespace: str, name: str) -> ExplainError:
-    what = f"the scheduler knows no pod {namespace}/{name}: does it exist (kubectl get pod -n {namespace} {name})?"
+    what = f"pod {namespace}/{name} is unknown to the scheduler: check with kubectl get pod -n {namespace} {name}"
     return ExplainError(404, "unknownPod", what)

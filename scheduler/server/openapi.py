@@ -10,7 +10,7 @@ import msgspec
 from scheduler.explain import views
 
 _INTRODUCTION: Final = """\
-What Berth decided on pods, and why. Read-only. The API server decides by path who may read it: a ClusterRole with
+Berth's scheduling decisions and their reasons. Read-only. The API server authorizes by path: use a ClusterRole with
 nonResourceURLs /explain/v1/* and the verb get, or /explain/v1/pods/NAMESPACE/* for the pods of one namespace and
 /explain/v1/podgroups/NAMESPACE/* for its groups.
 
@@ -28,7 +28,7 @@ _PATHS: Final[tuple[tuple[str, str, type[msgspec.Struct]], ...]] = (
     ("/explain/v1/pending", "Pending pods by cause and shape", views.Pending),
     ("/explain/v1/podgroups/{namespace}/{name}", "A fresh evaluation of a Volcano PodGroup", views.GroupExplanation),
     ("/explain/v1/queues", "Volcano queues with deserved, allocated and pending resources", views.QueueList),
-    ("/explain/v1/nodes", "All nodes in columns", views.NodesView),
+    ("/explain/v1/nodes", "All nodes, in columnar form", views.NodesView),
     ("/explain/v1/nodes/{node}", "A node and the pods on it", views.NodePods),
     ("/explain/v1/search", "Search pods and nodes by name, best matches first", views.Found),
 )
@@ -49,7 +49,7 @@ _SELECTOR: Final = (("labelSelector", "filter by pod labels, as in kubectl -l", 
 _SEARCH: Final = (
     (
         "text",
-        "a part of a name, or the end of a namespace, a slash and the beginning of a pod's name",
+        "part of a name, or NAMESPACE_SUFFIX/POD_NAME_PREFIX",
         {"type": "string", "minLength": 1, "maxLength": 317},
     ),
     (

@@ -172,7 +172,7 @@ class SecureServer:
         except OSError as error:
             bound.close()
             where = f"--bind-address {options.bind_address} --secure-port {options.secure_port}"
-            raise ServerError(f"{where}: can't listen there: {error.strerror or error}") from error
+            raise ServerError(f"{where}: failed to listen: {error.strerror or error}") from error
         return bound
 
     async def _first_client_ca(self) -> str:
@@ -201,9 +201,9 @@ class SecureServer:
             try:
                 self._client_ca = await self._read_client_ca()
             except Exception as error:
-                _log.warning("keeping the known client CA: %s", error)
+                _log.warning("cannot reload the client CA, the previous one stays in use: %s", error)
             try:
                 if tls.reload(self._client_ca):
                     _log.info("certificates reloaded")
             except TLSError as error:
-                _log.warning("keeping the certificates in use: %s", error)
+                _log.warning("cannot reload certificates, the previous ones stay in use: %s", error)

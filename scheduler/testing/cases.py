@@ -158,7 +158,7 @@ class CaseRunner:
         else:
             loaded = load_config(config, source="config", known_plugins=self._registry, feature_gates=self._gates)
         if loaded.extenders:
-            raise CaseError("config: extenders have no place in a case")
+            raise CaseError("config: extenders are not supported in a case")
         return loaded
 
     def _decide(self, read: _Read) -> DecisionRecord:
@@ -209,7 +209,7 @@ def _extras(case: Mapping[str, Any], read: _Read) -> dict[str, Any]:
 
 def _writers(state: ClusterState, behavior: Any) -> CaseWriters:
     if behavior and behavior not in BEHAVIORS:
-        raise CaseError(f"binding: {behavior!r}: one of {', '.join(BEHAVIORS)} was expected")
+        raise CaseError(f"binding: {behavior!r}: expected one of {', '.join(BEHAVIORS)}")
     return CaseWriters(state, behavior or "")
 
 

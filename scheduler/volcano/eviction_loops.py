@@ -50,7 +50,7 @@ class EvictionLoops:
         active = {key: one for key, one in self._evictors.items() if key in pipelined and now < one.until}
         before = self.paused
         self.paused = {
-            victim: f"waiting until {key} has taken the room that evictions freed for it"
+            victim: f"waiting for {key} to use the resources that evictions freed for it"
             for key, evictor in active.items()
             for victim in evictor.victims - active.keys()
         }

@@ -109,7 +109,7 @@ class VolcanoMetrics:
 
         add("queue_share", "A queue's largest ratio of allocated to deserved", lambda queue: queue.share)
         add("queue_weight", "A queue's weight", lambda queue: queue.queue.spec.weight)
-        add("queue_overused", "Whether a queue uses all that it deserves", lambda queue: queue.overused)
+        add("queue_overused", "Whether a queue uses its whole deserved share", lambda queue: queue.overused)
 
     def _add_job_gauges(self) -> None:
         def add(name: str, text: str, labels: tuple[str, ...], value: Callable[[JobResult], float | None]) -> None:
@@ -120,10 +120,20 @@ class VolcanoMetrics:
 
         add("job_share", "A job's dominant share", ("job_ns", "job_id"), lambda job: self._last.job_shares.get(job.key))
         add("job_retry_counts", "Sessions that left a job unready", ("job_id",), self._retries)
-        add("unschedule_task_count", "Required pods without a place", ("job_id",), lambda job: job.unready)
+        add(
+            "unschedule_task_count",
+            "Number of required pods that are not scheduled",
+            ("job_id",),
+            lambda job: job.unready,
+        )
         add("unschedule_job_count", "Jobs that have pods and are not ready", (), _waits)
         add("e2e_job_scheduling_start_time", "When a job was created", _JOB, _created)
-        add("e2e_job_scheduling_last_time", "A job's last placement", _JOB, lambda job: self._bound_at.get(_uid(job)))
+        add(
+            "e2e_job_scheduling_last_time",
+            "Time of a job's last placement",
+            _JOB,
+            lambda job: self._bound_at.get(_uid(job)),
+        )
         add("e2e_job_scheduling_duration", "Milliseconds from a job's creation to its last placement", _JOB, duration)
 
     def _sum_over_jobs(self, labels: tuple[str, ...], value_of: Callable[[JobResult], float | None]) -> _Series:

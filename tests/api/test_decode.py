@@ -141,7 +141,7 @@ def test_nesting_without_end_is_an_error() -> None:
 
 @pytest.mark.parametrize("raw", [b"{}", b'{"apiVersion": "v2", "kind": "Pod"}', b'{"apiVersion": "v1", "kind": "Foo"}'])
 def test_an_unknown_kind_is_named(raw: bytes) -> None:
-    with pytest.raises(DecodeError, match="are of no object that scheduling reads"):
+    with pytest.raises(DecodeError, match="do not identify a kind that the scheduler reads"):
         decode_object(raw)
 
 

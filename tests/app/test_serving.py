@@ -61,11 +61,13 @@ async def test_probes_are_open_to_all_and_run_their_checks(serve):
         assert (await get(running, "/readyz"))[0] == 500
 
 
-async def test_with_nobody_to_ask_everything_else_is_forbidden(serve, caplog):
+async def test_without_review_kubeconfigs_only_always_allowed_paths_are_served(serve, caplog):
     async with AsyncExitStack() as stack:
         running = await serve(stack)
         assert (await get(running, "/metrics"))[0] == 403
-    assert "no --authentication-kubeconfig: only paths that are open to all can be read" in caplog.messages
+    assert (
+        "--authentication-kubeconfig is not set: only --authorization-always-allow-paths can be read" in caplog.messages
+    )
 
 
 async def test_the_api_server_is_asked_who_may_see_the_rest(serve, server, kubeconfig):
@@ -101,7 +103,7 @@ async def test_a_port_in_use_is_named(serve):
         taken.listen()
         port = taken.getsockname()[1]
         async with AsyncExitStack() as stack:
-            with pytest.raises(StartError, match=f"--secure-port {port}: can't listen there"):
+            with pytest.raises(StartError, match=f"--secure-port {port}: failed to listen"):
                 await serve(stack, secure_port=port)
 
 

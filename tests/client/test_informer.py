@@ -166,8 +166,8 @@ class TestWholeObjects:
         informer.upsert(msgspec.structs.replace(pod("a", 2), spec=PodSpec(node_name="node")), self.raw("a", {}))
         assert informer.whole("ns", "a") is not None
 
-    def test_can_not_be_had_of_objects_that_came_before(self):
+    def test_cannot_be_requested_after_objects_were_discarded(self):
         informer, _ = informer_with_log(KeepPolicy.INDEX)
         informer.upsert(pod("a", 1))
-        with pytest.raises(ValueError, match="whole pods were asked for after objects were discarded"):
+        with pytest.raises(ValueError, match="the full JSON of pods was requested after objects were discarded"):
             informer.keep_whole(lambda _: True)

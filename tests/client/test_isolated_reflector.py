@@ -79,7 +79,7 @@ async def test_a_list_that_is_told_to_retry_does_not_delay_the_start(listed_with
     monkeypatch.setattr("scheduler.client.isolated_reflector._PATIENCE", 0.1)
     informers, informer = listed_with(status(429, headers={"Retry-After": "30"}))
     await start_up(informers)
-    assert "no result" in informer.error
+    assert "returned nothing" in informer.error
 
 
 async def test_a_list_that_hangs_does_not_delay_the_start_and_is_applied_later(listed_with, monkeypatch, eventually):
@@ -87,6 +87,6 @@ async def test_a_list_that_hangs_does_not_delay_the_start_and_is_applied_later(l
     gate = asyncio.Event()
     informers, informer = listed_with(gated(gate, reply(page(1, group()))))
     await start_up(informers)
-    assert "no result" in informer.error
+    assert "returned nothing" in informer.error
     gate.set()
     await eventually(lambda: ("ns", "g") in informer and not informer.error)

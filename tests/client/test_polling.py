@@ -136,7 +136,7 @@ async def test_a_kept_poll_runs_while_its_owner_exists(rig):
 
 async def test_ready_waits_for_the_first_result_but_not_forever(rig, caplog):
     await rig.polls.ready(within=0.001)
-    assert "Scheduling starts before" in caplog.text
+    assert "scheduling starts without the missing data" in caplog.text
     rig.feed.results.put_nowait(FeedError("down"))
     await rig.polls.ready(within=100)
     assert rig.poll.error == "down"

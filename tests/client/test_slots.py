@@ -90,7 +90,7 @@ async def test_whoever_is_cancelled_leaves_no_slot_held(at):
 
 
 def test_reserving_all_slots_is_refused():
-    with pytest.raises(ValueError, match="of 4 slots, 4 can't be reserved"):
+    with pytest.raises(ValueError, match="cannot reserve 4 of 4 slots"):
         Slots(4, reserved=4)
 
 

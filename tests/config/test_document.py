@@ -36,13 +36,13 @@ def test_yaml_and_json_become_plain_values(text, value):
         ('{"a": {"b": 1, "b": 2}, "c": 1, "c": 1}', ['duplicate field "b"', 'duplicate field "c"']),
         ("a: {b: {c: 1, c: 1}}\na: 1\n", ['line 2: key "a" already set in map', 'line 1: key "c" already set in map']),
         ("1: a\n", ["line 1: key 1 is not a string"]),
-        ("a: 1\n---\nb: 1\n", ["holds 2 documents where one is expected"]),
+        ("a: 1\n---\nb: 1\n", ["expected one YAML document, found 2"]),
         (b"a: \xff", ["not UTF-8 text: invalid start byte at byte 3"]),
         ("[" * 100_000, ["not a configuration: nested too deeply"]),
         ('{"a":' * 100_000, ["not a configuration: nested too deeply"]),
     ],
 )
-def test_what_is_ambiguous_or_broken_is_refused(text, messages):
+def test_rejects_ambiguous_or_malformed_documents(text, messages):
     with pytest.raises(ConfigError) as caught:
         parse_document(text, source="f")
     assert [str(error) for error in caught.value.errors] == messages

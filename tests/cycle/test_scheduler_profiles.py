@@ -62,15 +62,15 @@ class TestDecisions:
 
 
 class TestRefusals:
-    async def test_the_queue_can_not_be_sorted_otherwise(self):
+    async def test_the_queue_sort_plugin_cannot_change(self):
         rig = Rig(Filter("A"))
         before = rig.scheduler.profiles[PROFILE]
-        with pytest.raises(ValueError, match="would sort the queue otherwise"):
+        with pytest.raises(ValueError, match="cannot change the QueueSort plugin"):
             change(rig, Filter("A"), OtherSort())
         assert rig.scheduler.profiles[PROFILE] is before
 
     async def test_no_profile_can_be_added(self):
-        with pytest.raises(ValueError, match='there is no profile "other"'):
+        with pytest.raises(ValueError, match='profile "other" does not exist'):
             Rig(Filter("A")).scheduler.change_profile(profile_of(Filter("A"), name="other"))
 
 

@@ -20,8 +20,8 @@ from tests.explain.whynot.descriptions import (
 @pytest.mark.parametrize(
     ("plugin", "words"),
     [
-        ("NodeAffinity", "preferred node affinity of weight 80 against 20 is met"),
-        ("InterPodAffinity", "affinity to the pods nearby weighs 80 against 20"),
+        ("NodeAffinity", "matching preferred node affinity has a total weight of 80 against 20"),
+        ("InterPodAffinity", "preferred pod affinity has a total weight of 80 against 20"),
         ("SomebodyElses", ""),
     ],
 )

@@ -84,7 +84,7 @@ PREEMPTION = Preemption(
         PreemptionCandidate(
             node="b", victims=tuple(Victim(pod=f"shop/web-{n}", priority=7) for n in range(4)), pdb_violations=1,
             highest_priority=7, priority_sum=28, worse_by="pdbViolations",
-            words="1 victim against a PodDisruptionBudget instead of 0",
+            words="1 victim violating a PodDisruptionBudget instead of 0",
         ),
     ),
     candidate_count=9,

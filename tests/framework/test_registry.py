@@ -52,13 +52,13 @@ def test_a_package_is_loaded_only_when_its_plugin_is_made():
         factories["A"](None, None)
 
 
-def test_the_name_of_a_plugin_in_tree_is_taken():
-    with pytest.raises(ValueError, match=r'"Own = .*plugin "Own" has the name of one of Berth\'s own; rename it'):
+def test_rejects_the_name_of_an_in_tree_plugin():
+    with pytest.raises(ValueError, match=r'"Own = .*plugin "Own" has the name of an in-tree plugin; rename it'):
         discover({"Own": own}, [entry("Own", "make_a")])
 
 
 def test_two_plugins_must_not_share_a_name():
-    with pytest.raises(ValueError, match=r'plugin "A" is there twice, from .*make_a.* and from .*make_another'):
+    with pytest.raises(ValueError, match=r'plugin "A" is registered twice, by .*make_a.* and by .*make_another'):
         discover({}, [entry("A", "make_a"), entry("A", "make_another")])
 
 
@@ -70,12 +70,12 @@ def test_one_and_the_same_entry_found_twice_is_one_plugin():
     ("value", "problem"),
     [
         ("nothing_here", "can't be loaded: module"),
-        ("NOT_CALLABLE", "is not a function that makes the plugin"),
-        ("make_nonsense", "made a int, which is no plugin"),
-        ("make_another", 'made a plugin that calls itself "Another"'),
+        ("NOT_CALLABLE", "is not callable; it must be a plugin factory"),
+        ("make_nonsense", "returned int, expected a Plugin"),
+        ("make_another", 'returned a plugin named "Another"'),
     ],
 )
-def test_what_is_no_factory_of_that_plugin_is_refused(value, problem):
+def test_rejects_an_invalid_factory(value, problem):
     with pytest.raises(ValueError, match=problem):
         discover({}, [entry("A", value)])["A"](None, None)
 

@@ -109,14 +109,13 @@ class TestOneProfile:
             live.running.use({"berth": {**BERTH, "percentageOfNodesToScore": 120}})
         assert live.weight("ImageLocality") == 8
 
-    def test_another_order_of_the_queue_needs_a_restart(self, monkeypatch: pytest.MonkeyPatch) -> None:
+    def test_changing_the_queue_sort_needs_a_restart(self, monkeypatch: pytest.MonkeyPatch) -> None:
         live = Live()
         sorter = live.scheduler.profiles["berth"].queue_sort[0]
         monkeypatch.setattr(type(sorter), "name", "PrioritySort")
         live.scheduler.profiles["berth"].arguments["PrioritySort"] = {"descending": True}
         assert refusal(live, plugins=weights(ImageLocality=2)) == (
-            "spec.plugins.queueSort: the queue is sorted by PrioritySort while the scheduler runs; another order needs "
-            "a restart"
+            "spec.plugins.queueSort: changing the QueueSort plugin (PrioritySort) or its arguments requires a restart"
         )
 
     def test_a_profile_in_shadow_has_plugins_of_its_own(self) -> None:

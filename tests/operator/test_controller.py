@@ -63,15 +63,13 @@ class TestReading:
     @pytest.mark.parametrize(
         ("answer", "text"),
         [
-            (status(404, "NotFound"), "SchedulerProfiles are not installed here"),
+            (status(404, "NotFound"), "the SchedulerProfile CRD is not installed"),
             (status(403, "Forbidden"), "no permission to read SchedulerProfiles"),
             (status(500, "InternalError"), "SchedulerProfiles can't be read for now"),
             (reply("nonsense"), "SchedulerProfiles can't be read for now"),
         ],
     )
-    async def test_what_keeps_them_from_being_read_is_told_once(
-        self, answer: Any, text: str, caplog: pytest.LogCaptureFixture
-    ) -> None:
+    async def test_a_read_error_is_logged_once(self, answer: Any, text: str, caplog: pytest.LogCaptureFixture) -> None:
         async with world() as it:
             it.server.on("GET", PATH, answer)
             assert not await it.operator.load()

@@ -149,12 +149,12 @@ async def test_the_marks_of_another_kopf_operator_are_ignored(
 ) -> None:
     async with FakeApiServer() as server:
         await watch_once(server, with_metadata("a", **metadata), lambda heard: "MODIFIED" in heard, eventually)
-    assert "was not sent" not in caplog.text
+    assert "Blocked kopf's request" not in caplog.text
     assert {seen.method for seen in server.requests} == {"GET"}
 
 
 async def test_a_write_that_kopf_attempts_is_not_sent(eventually: Any, caplog: pytest.LogCaptureFixture) -> None:
     listed = with_metadata("a", finalizers=[FINALIZER])  # kopf wants to remove it
     async with FakeApiServer() as server:
-        await watch_once(server, listed, lambda _heard: f"kopf's PATCH of {PATH}/a" in caplog.text, eventually)
+        await watch_once(server, listed, lambda _heard: f"request PATCH {PATH}/a" in caplog.text, eventually)
     assert {seen.method for seen in server.requests} == {"GET"}

@@ -190,7 +190,7 @@ class TestLife:
         with socket.create_server(("127.0.0.1", 0)) as taken:
             port = taken.getsockname()[1]
             server = SecureServer(ServerOptions(bind_address="127.0.0.1", secure_port=port), endpoints())
-            with pytest.raises(ServerError, match=rf"--bind-address 127.0.0.1 --secure-port {port}: can't listen"):
+            with pytest.raises(ServerError, match=rf"--bind-address 127.0.0.1 --secure-port {port}: failed to listen"):
                 await server.start()
 
     async def test_own_port_is_bound_and_given_back(self):
@@ -281,7 +281,7 @@ class TestCertificates:
         (tmp_path / "tls.crt").write_text("rubbish")
 
         async def noticed():
-            return "keeping the certificates in use" in caplog.text
+            return "cannot reload certificates, the previous ones stay in use" in caplog.text
 
         await eventually(noticed)
         assert (await client.get("/healthz"))[0] == 200

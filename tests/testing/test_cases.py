@@ -162,10 +162,10 @@ class TestWhatIsAskedForBeside:
             ({"events": {}}, "events: not a list"),
             ({"events": [1]}, "events[0]: not an object"),
             ({"events": [{"old": None}]}, "events[0]: neither old nor new is of a kind that scheduling reads"),
-            ({"binding": "sings"}, "binding: 'sings': one of binds, "),
+            ({"binding": "sings"}, "binding: 'sings': expected one of binds, "),
         ],
     )
-    def test_what_makes_no_sense_is_named(self, given: dict[str, Any], detail: str) -> None:
+    def test_invalid_input_is_reported(self, given: dict[str, Any], detail: str) -> None:
         assert printed({**case(pod("p"), node("n1")), **given})["error"].startswith(detail)
 
 
@@ -187,7 +187,7 @@ class TestBrokenLines:
             ({"pod": {}, "objects": [{"apiVersion": "v1", "kind": "Node", "spec": 3}]}, "objects[0]: Node: spec:"),
             ({"pod": {"spec": {"schedulerName": "x"}}}, 'pod: no profile for schedulerName "x"'),
             ({"pod": {}, "config": {"kind": "x"}}, "config: apiVersion: "),
-            ({"pod": {}, "config": {**API, "extenders": [{"urlPrefix": "x"}]}}, "config: extenders have no place"),
+            ({"pod": {}, "config": {**API, "extenders": [{"urlPrefix": "x"}]}}, "config: extenders are not supported"),
         ],
     )
     def test_keep_their_id(self, given: dict[str, Any], detail: str) -> None:

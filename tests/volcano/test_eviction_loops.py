@@ -37,7 +37,7 @@ async def test_a_group_that_evicts_again_gets_the_room_and_ends_the_pause():
     rig = await rig_after_second_eviction()
     await replace_victim(rig, 1)
     assert rig.bound() == {"g0", "g1"}
-    assert "waiting until default/g" in rig.runner.last.jobs["default/low"].holds[0].message
+    assert "waiting for default/g" in rig.runner.last.jobs["default/low"].holds[0].message
     rig.put(node("n1").capacity(cpu="1"))
     await rig.turn()
     assert "low2" in rig.bound()

@@ -114,7 +114,7 @@ class Tunnel:
         await self._run(self._tls.do_handshake)
         served = self._tls.getpeercert(binary_form=True) or b""
         if self._pin and not hmac.compare_digest(fingerprint(served), self._pin):
-            raise UnexpectedPeerError(f"the certificate is {fingerprint(served)} and should be {self._pin}")
+            raise UnexpectedPeerError(f"the certificate's fingerprint is {fingerprint(served)}, expected {self._pin}")
         self._handshake_done = True
 
     async def _read_response(self) -> HttpResponse:

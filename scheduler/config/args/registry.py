@@ -55,7 +55,7 @@ class ArgsRegistry:
         Raises ValueError if one of them is registered already: in-tree plugins keep their arguments.
         """
         if taken := sorted(set(types) & set(self._types)):
-            raise ValueError(f"arguments are registered already for {', '.join(taken)}")
+            raise ValueError(f"arguments are already registered for {', '.join(taken)}")
         return ArgsRegistry({**self._types, **types})
 
     def get(self, plugin: str) -> type[PluginArgs] | None:

@@ -53,7 +53,7 @@ class Ledger:
         if new is not None:
             topology = self._latest[node] = read_topology(new)
             if topology.problem and topology != before:
-                log.warning("Node %s takes only BestEffort pods, because %s", node, topology.problem)
+                log.warning("Node %s accepts only BestEffort pods, because %s", node, topology.problem)
         if self._latest.get(node) != before:
             self._topology_changed(node)
 

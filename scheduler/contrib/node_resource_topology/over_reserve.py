@@ -211,7 +211,7 @@ class OverReserve(Ledger):
 
     def _foreign_problem(self, node: str) -> str:
         if self._latest[node].fingerprint:
-            return "it has pods of another scheduler, and its NodeResourceTopology has not matched its pods since"
+            return "it has pods of another scheduler, and its NodeResourceTopology's pod fingerprint does not match yet"
         return (
             "it has pods of another scheduler, and its NodeResourceTopology has no pod fingerprint:"
             " enable the fingerprint in the exporter, or remove cacheResyncPeriodSeconds"

@@ -48,7 +48,7 @@ def _parse(name: str, minimum_priority: str, seconds: str) -> Policy | None:
     try:
         return Policy(_integer(MINIMUM_PRIORITY, minimum_priority, 32), _integer(SECONDS, seconds, 64))
     except ValueError as exc:
-        log.warning("PriorityClass %s tolerates no preemption: %s", name, exc)
+        log.warning("Ignoring the preemption toleration of PriorityClass %s: %s", name, exc)
         return None
 
 

@@ -90,4 +90,4 @@ class TopNodes:
 
     def _check(self, version: int) -> None:
         if self._sum.version != version:
-            raise RuntimeError("another decision has been taken since: the scores of this one are gone")
+            raise RuntimeError("the scores of this decision were overwritten by a later decision")

@@ -51,7 +51,7 @@ class _Rewriter:
     def visit(self, node: Node, maps: frozenset[str]) -> Node:
         if node.kind == "variable":
             if _is_map(node, maps):
-                raise unsupported("passing on device.attributes or device.capacity as a whole")
+                raise unsupported("using device.attributes or device.capacity as a whole")
             return replace(node, name=node.name.lstrip("."))
         if node.kind == "loop":
             return self._loop(node, maps)

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 from scheduler.api.owners import controller_of
 from scheduler.framework.explain.suggestion import Suggestion
-from scheduler.framework.explain.wording import count, listed, open_, opens
+from scheduler.framework.explain.wording import count, listed
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -28,13 +28,12 @@ def removal(pods: Sequence[PodInfo], *, solves: Iterable[str]) -> Suggestion:
     nodes = listed(sorted({pod.node_name for pod in pods}))
     highest = max(pod.priority for pod in pods)
     most = f"{count(len(pods), 'pod')} of priority {highest}{' at most' if len(pods) > 1 else ''}"
-    words = f"{listed([pod.key for pod in pods])} gone from {nodes} ({most})"
+    words = f"removing {listed([pod.key for pod in pods])} from {nodes} ({most})"
     return Suggestion(
         kind="removePods",
         details={"pods": ",".join(pod.key for pod in pods), "priority": str(highest)},
         cost=REMOVE + COST_PER_POD * len(pods),
         what=lambda _: words,
-        effect=opens if len(pods) == 1 else open_,
         solves=frozenset(solves),
         gone=tuple(pods),
     )

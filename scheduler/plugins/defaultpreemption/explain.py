@@ -132,14 +132,14 @@ def _worse(best: Cost, cost: Cost) -> tuple[str, str]:
         name = "victims" if cost.total == best.total else "prioritySum"
         return name, f"{count(cost.victims, 'victim')} instead of {best.victims}"
     if cost.total != best.total:
-        return "prioritySum", f"priorities that are higher by {cost.total - best.total} in sum"
+        return "prioritySum", f"a sum of victim priorities that is higher by {cost.total - best.total}"
     if cost.age != best.age:
         return "startTime", "its most important victim has been running longer"
     return "", ""
 
 
 def _against(violations: int) -> str:
-    return f"{count(violations, 'victim')} against a PodDisruptionBudget"
+    return f"{count(violations, 'victim')} violating a PodDisruptionBudget"
 
 
 def _help(found: PreemptionPreview, ties: Sequence[Eviction]) -> str:
@@ -151,7 +151,7 @@ def _help(found: PreemptionPreview, ties: Sequence[Eviction]) -> str:
         others = listed([tie.node for tie in ties[1:]], word="or")
         text += f", or make room on {others} at the same cost, chosen at random"
     if found.tried < found.might_help:
-        text += f" (of {found.tried} nodes tried; an attempt starts at any of {found.might_help} and stops as early)"
+        text += f" (sampled {found.tried} of {found.might_help} nodes; a real attempt may sample other nodes)"
     return text
 
 
@@ -170,7 +170,7 @@ def _no_help(cycle: Cycle, found: PreemptionPreview, victims: str = "") -> str:
     if found.ineligible == BACKING_OFF:
         return f"Preemption is {BACKING_OFF.removesuffix('.')}"
     if found.ineligible == VICTIM_TERMINATING:
-        return f"Preemption waits: a pod that was preempted for it is still leaving {cycle.pod.nominated_node_name}"
+        return f"Preemption is waiting: a preempted pod is still terminating on {cycle.pod.nominated_node_name}"
     if found.ineligible:
         return f"Preemption is not tried: {found.ineligible.removesuffix('.')}"
     if found.errors:
@@ -187,7 +187,7 @@ def _refused(cycle: Cycle, found: PreemptionPreview, victims: str) -> Iterator[P
         if status.message == NO_VICTIMS:
             words = f"{count(nodes, 'node')} {'has' if one else 'have'} no {victims}"
         else:
-            words = f"{count(nodes, 'node')} would reject it without such pods, too: {status.message}"
+            words = f"{count(nodes, 'node')} would reject it even after evictions: {status.message}"
         yield PreemptionRefusal(reason=status.message, nodes=nodes, words=words)
     beyond = len(cycle.state.nodes) - found.might_help
     if beyond:

@@ -59,7 +59,7 @@ class Preemptor(PostFilterPlugin):
 
     def describe_victims(self, cycle: Cycle) -> str:
         """Complete "3 nodes have no ..." in an explanation."""
-        return f"pod of a priority below {cycle.pod.priority}"
+        return f"pod with a priority below {cycle.pod.priority}"
 
     def may_evict(self, cycle: Cycle, pod: PodInfo) -> bool:
         """Return whether the plugin might evict a pod for the cycle's pod, or for another member of its group."""
@@ -88,7 +88,7 @@ class Preemptor(PostFilterPlugin):
         """Start evictions and return Success with the nominated node, or return Unschedulable with the reason."""
         rejections = cycle.rejections
         if rejections is None:
-            raise PluginError("preemption is for pods that fit nowhere, and this one was not filtered")
+            raise PluginError("cannot preempt for a pod that has no Filter results")
         try:
             return self._preempt(cycle, rejections)
         finally:

@@ -21,4 +21,4 @@ class ImageLocalityExplainer(ScoreExplainer):
             sum(states[name].size for name in wanted if name in states and place in states[name].rows)
             for place in pair.rows
         ]
-        return f"{sizes[0] // _MIB} against {sizes[1] // _MIB} MiB of its images are there"
+        return f"{sizes[0] // _MIB} against {sizes[1] // _MIB} MiB of the pod's images already pulled"

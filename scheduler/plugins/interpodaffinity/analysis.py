@@ -155,12 +155,12 @@ def _sentence(survey: Survey, term: Term, pods: list[PodInfo], why: Callable[[li
         return f"it has anti-affinity to {selector} by {key}: {where}"
     if term.kind == EXISTING:
         verb = "has" if total == 1 else "have"
-        return f"{where} {verb} anti-affinity to {selector} by {key}, and this pod is one"
+        return f"{where} {verb} anti-affinity to {selector} by {key}, which matches this pod"
     if not total:
-        return f"it must be near {selector} by {key}, and there is no such pod"
+        return f"it has affinity to {selector} by {key}, and there is no such pod"
     rows = np.flatnonzero(survey.live & ~rejected_by_term(survey, term)).tolist()
-    near = f"it must be near {selector} by {key}: {where}"
+    near = f"it has affinity to {selector} by {key}: {where}"
     if not rows:
-        return f"{near}; no node is near all that it must be near to"
+        return f"{near}; no node satisfies all of its affinity terms"
     reason = why(rows)
     return f"{near}; the {count(len(rows), 'node')} near {'it' if total == 1 else 'them'} {reason}" if reason else near

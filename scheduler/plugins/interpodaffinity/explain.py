@@ -57,4 +57,4 @@ class InterPodAffinityExplainer(FilterExplainer, ScoreExplainer, ConstraintExpla
 
     def describe_scores(self, pair: ScorePair) -> str:
         """Compare the weights of the matching terms."""
-        return f"affinity to the pods nearby weighs {pair.raw[0]} against {pair.raw[1]}"
+        return f"preferred pod affinity has a total weight of {pair.raw[0]} against {pair.raw[1]}"

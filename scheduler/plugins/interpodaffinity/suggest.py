@@ -76,7 +76,7 @@ def _first(survey: Survey, terms: Sequence[PodTerm]) -> Iterator[Suggestion]:
 
 def _started_first(text: str, nodes: object) -> str:
     del nodes
-    return f"a pod with {text} started first, near enough,"
+    return f"first starting a pod with {text} in the same topology domain"
 
 
 def _labels_for(terms: Sequence[PodTerm]) -> dict[str, str] | None:

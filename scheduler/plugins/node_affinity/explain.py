@@ -54,4 +54,4 @@ class NodeAffinityExplainer(FilterExplainer, ScoreExplainer):
 
     def describe_scores(self, pair: ScorePair) -> str:
         """Compare the weights of the matching preferred terms."""
-        return f"preferred node affinity of weight {pair.raw[0]} against {pair.raw[1]} is met"
+        return f"matching preferred node affinity has a total weight of {pair.raw[0]} against {pair.raw[1]}"

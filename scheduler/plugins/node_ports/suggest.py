@@ -35,7 +35,7 @@ def _change(port: HostPort) -> Suggestion:
         kind="dropHostPort",
         details={"hostPort": name},
         cost=_COST,
-        what=lambda _: f"giving up host port {name} (for a Service, say)",
+        what=lambda _: f"dropping host port {name} (for example, use a Service instead)",
         solves=frozenset((NODE_PORTS,)),
         pod=partial(_without, port),
     )

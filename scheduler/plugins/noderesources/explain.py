@@ -100,7 +100,7 @@ class BalancedAllocationExplainer(ScoreExplainer):
         if len(one) < 2 or len(two) < 2:
             return ""
         apart = [abs(shares[CPU] - shares[MEMORY]) for shares in (one, two)]
-        return f"CPU and memory are requested {apart[0]} against {apart[1]} percentage points apart"
+        return f"requested CPU and memory differ by {apart[0]} against {apart[1]} percentage points"
 
 
 def _shares(pair: ScorePair, row: int) -> dict[str, int]:

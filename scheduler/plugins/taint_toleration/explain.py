@@ -50,4 +50,4 @@ class TaintTolerationExplainer(FilterExplainer, ScoreExplainer):
         """Compare the numbers of untolerated PreferNoSchedule taints."""
         soft = prefer_no_schedule_tolerations(pair.pod.shape.pod.spec.tolerations)
         one, two = (count_intolerable(pair.state.nodes.node(place).spec.taints, soft) for place in pair.rows)
-        return f"{one} against {count(two, 'taint')} with effect PreferNoSchedule not tolerated"
+        return f"{one} against {count(two, 'untolerated PreferNoSchedule taint')}"

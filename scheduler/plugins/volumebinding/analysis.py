@@ -116,7 +116,7 @@ def facts(survey: Survey, why: Callable[[list[int]], str]) -> Iterator[str]:
     """Describe where each claim has capacity and why those nodes are rejected, or else the largest capacity."""
     for one in wanted(survey) if VOLUME_BINDING in survey.codes else ():
         enough = [room for room in one.rooms if room.most >= one.size]
-        wants = f"claim {one.claim.metadata.name} wants {one.text} of StorageClass {one.storage_class}"
+        wants = f"claim {one.claim.metadata.name} requests {one.text} of StorageClass {one.storage_class}"
         if enough:
             near = np.flatnonzero(np.logical_or.reduce([room.rows for room in enough]))
             there = near[~lacks_room(survey, near)].tolist()

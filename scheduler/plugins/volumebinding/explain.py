@@ -31,7 +31,7 @@ _WORDS = dict(
         (
             ("can't reach {}", "can't reach {}"),
             ("has no volume for {}", "have no volume for {}"),
-            ("has not enough free storage for {}", "have not enough free storage for {}"),
+            ("lacks free storage for {}", "lack free storage for {}"),
             ("can't take {}, whose volume does not exist", "can't take {}, whose volume does not exist"),
         ),
         strict=True,

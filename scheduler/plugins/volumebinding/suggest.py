@@ -73,7 +73,8 @@ def _more(one: Wanted, room: Room) -> Suggestion:
         details={"storageClass": one.storage_class, "free": one.text, "where": room.place},
         cost=_MORE,
         what=lambda _: (
-            f"{one.text} free of StorageClass {one.storage_class} {room.place} ({amount(room.most)} is there now)"
+            f"{one.text} of free capacity in StorageClass {one.storage_class} {room.place} "
+            f"({amount(room.most)} is free now)"
         ),
         solves=frozenset((VOLUME_BINDING,)),
         objects=(("CSIStorageCapacity", larger),),
@@ -96,7 +97,7 @@ def _some(survey: Survey, one: Wanted, row: int) -> Suggestion:
         details={"storageClass": one.storage_class, "free": one.text},
         cost=_MORE,
         what=lambda nodes: (
-            f"{one.text} free of StorageClass {one.storage_class} on {any_of(nodes)}, "
+            f"{one.text} of free capacity in StorageClass {one.storage_class} on {any_of(nodes)}, "
             "for which no CSIStorageCapacity is reported"
         ),
         effect=nothing,

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from scheduler.volcano.model.task import Task
     from scheduler.volcano.runner import VolcanoRunner
 
-UNGROUPED: Final = f"no controller has given it a PodGroup (annotation {GROUP_NAME})"
+UNGROUPED: Final = f"no controller has created a PodGroup for it (annotation {GROUP_NAME})"
 
 
 class GroupExplainer:

@@ -89,7 +89,7 @@ async def test_requests_go_one_after_the_other_over_one_connection(serve):
 async def test_a_server_with_another_certificate_is_sent_nothing(serve):
     carrier, seen, pin = await serve(ANSWER)
     tunnel = Tunnel(carrier, tls_without_names(None), pin=fingerprint(b"another"))
-    with pytest.raises(UnexpectedPeerError, match=f"the certificate is {pin} and should be sha256:"):
+    with pytest.raises(UnexpectedPeerError, match=f"the certificate's fingerprint is {pin}, expected sha256:"):
         await tunnel.get("/", {"Authorization": "Bearer secret"})
     carrier.writer.close()
     await asyncio.sleep(0.05)

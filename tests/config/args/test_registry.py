@@ -28,7 +28,7 @@ def test_a_registry_is_extended_without_being_changed():
 
 
 def test_arguments_of_an_in_tree_plugin_cannot_be_replaced():
-    with pytest.raises(ValueError, match="registered already for InterPodAffinity"):
+    with pytest.raises(ValueError, match="already registered for InterPodAffinity"):
         ArgsRegistry().extended({"InterPodAffinity": MineArgs})
 
 

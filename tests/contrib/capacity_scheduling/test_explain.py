@@ -17,7 +17,7 @@ async def test_the_suggested_maximum_admits_the_pod():
     assert suggestion.commands == (
         """kubectl patch elasticquota q -n a --type=merge -p '{"spec":{"max":{"cpu":"7"}}}'""",
     )
-    assert rig.preview("a/p").sentence.endswith("1 node has no pod of a priority below 0 in namespace a")
+    assert rig.preview("a/p").sentence.endswith("1 node has no pod with a priority below 0 in namespace a")
     assert await rig.run() == {"a/x"}
     assert await rig.run(quota("a", 4, 7)) == {"a/x", "a/p"}
 

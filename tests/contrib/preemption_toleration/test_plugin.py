@@ -72,7 +72,7 @@ async def test_the_explanation_names_the_class_and_the_priority_that_is_enough()
         "cpu. 0/1 nodes are available: 1 No victims found on node n1 for preemptor pod new."
     )
     assert rig.preview("a/new").sentence == (
-        "Preemption would not help: 1 node has no pod of a priority below 50 that is not exempt "
+        "Preemption would not help: 1 node has no pod with a priority below 50 that is not exempt "
         "(PriorityClass kept tolerates priorities below 100 for 3600s)"
     )
     assert [one.change["priority"] for one in rig.why_not("a/new").helps if one.kind == "raisePriority"] == ["100"]

@@ -28,7 +28,8 @@ def test_an_invalid_annotation_is_logged_once(caplog):
     for _ in range(2):
         policy_of(ObjectMeta(name="logged", annotations={SECONDS: "soon"}), 0)
     assert caplog.messages == [
-        f"PriorityClass logged tolerates no preemption: annotation {SECONDS} must be a 64-bit integer, not 'soon'"
+        "Ignoring the preemption toleration of PriorityClass logged: "
+        f"annotation {SECONDS} must be a 64-bit integer, not 'soon'"
     ]
 
 

@@ -121,13 +121,13 @@ class TestWhatItComesTo:
                 town.cluster.set_pod(info(pod(f"p{town.number}").on(name), town.cluster))
         assert town.look("a").feasible.tolist() == town.look("b").feasible.tolist() == [5]
 
-    def test_the_scores_of_an_earlier_decision_can_not_be_asked_for_any_more(self):
+    def test_reading_the_scores_of_an_earlier_decision_raises(self):
         town = Town()
         town.warm("a", "b")
         before = town.algorithm.decide(town.profile, info(pod("p").label({"room": "1", "app": "a"}), town.cluster))
         town.come("b")
         town.look("b")
-        with pytest.raises(RuntimeError, match="another decision has been taken since"):
+        with pytest.raises(RuntimeError, match="overwritten by a later decision"):
             np.asarray(before.totals)
 
 

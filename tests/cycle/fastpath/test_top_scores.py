@@ -115,13 +115,13 @@ def test_totals_have_what_all_nodes_get_besides():
     assert fixture.standing(added=10).totals().tolist() == [15, 13]
 
 
-def test_the_standing_of_an_earlier_decision_can_not_be_asked_for_any_more():
+def test_reading_the_ranking_of_an_earlier_decision_raises():
     fixture = Fixture([1, 5, 3, 5])
     earlier = fixture.standing()
     fixture.change((2, 4))
     fixture.standing()
     for ask in (earlier.best, earlier.totals):
-        with pytest.raises(RuntimeError, match="another decision has been taken since"):
+        with pytest.raises(RuntimeError, match="overwritten by a later decision"):
             ask()
 
 

@@ -92,7 +92,7 @@ UNSUPPORTED = {
     '"\\x00" == ""': "a NUL character",
     "[1].all(device, device == 1)": "another variable named device",
     "google.protobuf.Int64Value{value: 1} == 1": "the message google.protobuf.Int64Value",
-    '[device.attributes][0]["none"].size() == 0': "passing on device.attributes",
+    '[device.attributes][0]["none"].size() == 0': "using device.attributes",
     'string(duration("1s")) == "1s"': "string() of a duration",
     'duration("1s").getMilliseconds() == 1000': "getMilliseconds() of a duration",
     'type(ip("::1")) == type(cidr("::/0"))': "type() of a net.IP",

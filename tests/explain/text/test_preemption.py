@@ -17,7 +17,7 @@ def test_the_nodes_that_were_compared_are_listed_with_what_they_cost_more() -> N
         "NODE   WOULD EVICT                         PRIORITY   PDB   SINCE   WORSE BY",
         "a      shop/idle                                  0     0   1h      -",
         "b      shop/web-0, shop/web-1 and 2 more          7     1           "
-        "1 victim against a PodDisruptionBudget instead of 0",
+        "1 victim violating a PodDisruptionBudget instead of 0",
         "and 7 more",
         "shop/next would no longer be nominated to a.",
         "  (Mine was not called: it may make room as well)",

@@ -65,7 +65,7 @@ def test_taint() -> None:
             {tolerate("web-7", '"key":"dedicated","operator":"Equal","value":"gpu"')}
           500m less CPU (500m instead of 1) fits on w1, w2 or w3
           a priority above 10, which would preempt default/on-w1 on w1, opens w1
-          default/on-w1 gone from w1 (1 pod of priority 10) opens w1
+          removing default/on-w1 from w1 (1 pod of priority 10) opens w1
           removing the taint dedicated=gpu:NoSchedule from any of 4 nodes (g1, g2, g3, ...)
             kubectl taint node g1 dedicated:NoSchedule-
           one more node like w1
@@ -89,7 +89,7 @@ def test_fragmented_cpu() -> None:
         Any one of these would help
           300m less CPU (1700m instead of 2) fits on any of 12 nodes (n01, n02, n03, ...)
           a priority above 5, which would preempt default/on-n01 on n01, opens n01
-          default/on-n01 gone from n01 (1 pod of priority 5) opens n01
+          removing default/on-n01 from n01 (1 pod of priority 5) opens n01
           one more node like pool-a (such as n01)
         """
     )
@@ -121,7 +121,7 @@ def test_zone_spread() -> None:
           whenUnsatisfiable: ScheduleAnyway on the zone spread opens 4 nodes (a1, a2, b1, ...)
           a priority above 100, which would preempt default/on-c1 on c1, opens c1
           300m less CPU (200m instead of 500m) fits on c1 or c2
-          default/on-c1 gone from c1 (1 pod of priority 100) opens c1
+          removing default/on-c1 from c1 (1 pod of priority 100) opens c1
           one more node like c1
         """  # noqa: E501 (sentences are not wrapped in a pipe)
     )
@@ -141,7 +141,7 @@ def test_anti_affinity() -> None:
 
         Any one of these would help
           anti-affinity to app=web by hostname preferred instead of required opens n1, n2 and n3
-          default/web-1 gone from n1 (1 pod of priority 0) opens n1
+          removing default/web-1 from n1 (1 pod of priority 0) opens n1
           one more node like n1
         """
     )
@@ -172,7 +172,7 @@ def test_volume_in_another_zone() -> None:
         Any one of these would help
           moving default/on-a1 from a1 to b1 or b2, where it fits, opens a1
           a priority above 1000, which would preempt default/on-a1 on a1, opens a1
-          default/on-a1 gone from a1 (1 pod of priority 1000) opens a1
+          removing default/on-a1 from a1 (1 pod of priority 1000) opens a1
           one more node like m5.xlarge (such as a1) in zone-a
           800m less CPU (200m instead of 1) fits on a1 or a2
         """

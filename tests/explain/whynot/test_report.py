@@ -93,7 +93,7 @@ class TestSentence:
         assert [term_.kind for term_ in answer.affinity] == ["existingAntiAffinity"]
         assert answer.affinity[0].pods == ("default/holder",)
         assert answer.affinity[0].sentence == (
-            "default/holder on n1 has anti-affinity to app=web by hostname, and this pod is one"
+            "default/holder on n1 has anti-affinity to app=web by hostname, which matches this pod"
         )
 
 
@@ -210,7 +210,7 @@ class TestHelps:
     def test_a_host_port(self) -> None:
         answer = Cluster([small("n1")], [pod("proxy").host_port(80).on("n1")]).why_not(pod("a").host_port(80))
         assert answer.facts == ("host port 80/TCP is held by default/proxy on n1",)
-        assert answer.helps[0].sentence == "giving up host port 80/TCP (for a Service, say) opens n1"
+        assert answer.helps[0].sentence == "dropping host port 80/TCP (for example, use a Service instead) opens n1"
 
     def test_anti_affinity_by_zone(self) -> None:
         nodes = [small("a1").zone("zone-a"), small("a2").zone("zone-a")]
@@ -220,14 +220,14 @@ class TestHelps:
             "anti-affinity to app=db by hostname instead of by zone opens a2",
             "anti-affinity to app=db by zone preferred instead of required opens a1 and a2",
         ]
-        assert "default/db gone from a1 (1 pod of priority 0) opens a1 and a2" in told
+        assert "removing default/db from a1 (1 pod of priority 0) opens a1 and a2" in told
 
     def test_a_pod_to_be_near_to(self) -> None:
         cluster = Cluster([small("a1").zone("zone-a")])
         answer = cluster.why_not(web().requires_pods(pod_term(ZONE, {"app": "db"})))
-        assert answer.affinity[0].sentence == "it must be near app=db by zone, and there is no such pod"
+        assert answer.affinity[0].sentence == "it has affinity to app=db by zone, and there is no such pod"
         assert [help_.sentence for help_ in answer.helps] == [
-            "a pod with app=db started first, near enough, opens a1",
+            "first starting a pod with app=db in the same topology domain opens a1",
             "affinity to app=db by zone preferred instead of required opens a1",
         ]
 
@@ -239,9 +239,11 @@ class TestHelps:
         answer = Cluster(nodes, pods).why_not(waiting)
         assert answer.sentence.endswith("both have no pod with app=db and tier=fast in the same zone")
         assert answer.affinity[0].selector == "app=db and tier=fast"
-        assert answer.affinity[0].sentence == ("it must be near app=db and tier=fast by zone, and there is no such pod")
+        assert answer.affinity[0].sentence == (
+            "it has affinity to app=db and tier=fast by zone, and there is no such pod"
+        )
         assert [help_.sentence for help_ in answer.helps] == [
-            "a pod with app=db,tier=fast started first, near enough, opens a1 and b1",
+            "first starting a pod with app=db,tier=fast in the same topology domain opens a1 and b1",
             "affinity to app=db by zone preferred instead of required opens b1",
             "affinity to tier=fast by zone preferred instead of required opens a1",
         ]
@@ -258,13 +260,15 @@ class TestHelps:
         assert answer.sentence == (
             "a fits on none of 2 nodes: both can't take claim data, which another pod uses exclusively"
         )
-        assert "claim data is ReadWriteOncePod, and default/writer on n1 has it" in answer.facts
-        assert "default/writer gone from n1 (1 pod of priority 5) opens n1 and n2" in [h.sentence for h in answer.helps]
+        assert "claim data is ReadWriteOncePod, and default/writer on n1 uses it" in answer.facts
+        assert "removing default/writer from n1 (1 pod of priority 5) opens n1 and n2" in [
+            h.sentence for h in answer.helps
+        ]
 
     def test_a_class_that_waits_for_the_pod(self) -> None:
         objects = [claim("data", "fast"), storage_class("fast", mode="Immediate")]
         answer = Cluster([small("n1")], [], objects).why_not(using("data", pod("a")))
-        assert answer.facts == ("claim data is not bound; its StorageClass fast binds Immediate",)
+        assert answer.facts == ("claim data is not bound; its StorageClass fast has volumeBindingMode Immediate",)
         assert ("waitForFirstConsumer", "fast") in [(one.kind, one.change.get("storageClass")) for one in answer.helps]
 
     def test_a_node_in_the_zone_of_the_volume(self) -> None:

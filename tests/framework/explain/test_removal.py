@@ -10,12 +10,12 @@ def there(name, on="a", priority=0):
     return pod(name).on(on).priority(priority)
 
 
-def test_whom_and_where_and_how_important() -> None:
+def test_names_the_pods_their_nodes_and_their_priority() -> None:
     one = removal([info(there("x", priority=3))], solves=())
-    assert one.sentence(["a"]) == "default/x gone from a (1 pod of priority 3) opens a"
+    assert one.sentence(["a"]) == "removing default/x from a (1 pod of priority 3) opens a"
     two = removal([info(there("x", priority=3)), info(there("y", "b"))], solves=())
     assert two.sentence(["a", "b"]) == (
-        "default/x and default/y gone from a and b (2 pods of priority 3 at most) open a and b"
+        "removing default/x and default/y from a and b (2 pods of priority 3 at most) opens a and b"
     )
 
 

@@ -144,7 +144,7 @@ class TestWhere:
             ("n2", "prioritySum", "2 victims instead of 1"),
             ("n3", "highestPriority", "a victim of priority 1 instead of 0"),
             ("n4", "highestPriority", "a victim of priority 9 instead of 0"),
-            ("n5", "pdbViolations", "1 victim against a PodDisruptionBudget instead of 0"),
+            ("n5", "pdbViolations", "1 victim violating a PodDisruptionBudget instead of 0"),
         ]
         assert found.sentence == "Preemption would help now: it would evict default/young (priority 0) from n0"
         assert found.message == "preemption: found a potential placement for pod on node n0, preempting 1 victims"
@@ -156,10 +156,10 @@ class TestWhere:
         assert first.started == START.format(30)
         assert (last.pdb_violations, last.victims[0].pod) == (1, "default/kept")
 
-    def test_where_it_does_not_help_is_told_as_well(self) -> None:
+    def test_reports_the_nodes_where_preemption_does_not_help(self) -> None:
         found = told(self.cluster(), wanting())
         assert [(one.nodes, one.words) for one in found.refused] == [
-            (1, "1 node has no pod of a priority below 100"),
+            (1, "1 node has no pod with a priority below 100"),
             (1, "1 node rejects it for reasons eviction cannot fix"),
         ]
         assert (found.tried, found.might_help, found.candidate_count) == (7, 7, 6)
@@ -170,7 +170,7 @@ class TestWhere:
         ]
         found = told(Cluster([small("a"), small("b")], pods), wanting())
         assert found.node == "b"
-        assert found.candidates[1].words == "priorities that are higher by 3 in sum"
+        assert found.candidates[1].words == "a sum of victim priorities that is higher by 3"
         assert found.sentence.endswith("it would evict default/b1 and default/b2 (priorities up to 5) from b")
 
     def test_chance_would_choose_among_nodes_that_are_as_good(self) -> None:
@@ -183,11 +183,11 @@ class TestWhere:
         found = told(Cluster(nodes, [there(f"p{one}", f"n{one:02}", cpu="2") for one in range(30)]), wanting())
         assert (len(found.candidates), found.candidate_count) == (SHOWN, 30)
 
-    def test_a_victim_against_a_budget_is_said_of_the_best_as_well(self) -> None:
+    def test_reports_a_pdb_violation_of_the_best_candidate(self) -> None:
         cluster = Cluster(
             [small("a")], [there("p", "a", cpu="2").label(app="p")], [budget("b", {"matchLabels": {"app": "p"}})]
         )
-        assert told(cluster, wanting()).sentence.endswith("from a, 1 victim against a PodDisruptionBudget")
+        assert told(cluster, wanting()).sentence.endswith("from a, 1 victim violating a PodDisruptionBudget")
 
     def test_victims_that_are_leaving_need_not_be_evicted(self) -> None:
         found = told(Cluster([small("a")], [there("p", "a", cpu="2").terminating()]), wanting())
@@ -210,13 +210,13 @@ class TestWhyNot:
             ),
             (
                 wanting(priority=0),
-                "Preemption would not help: 1 node has no pod of a priority below 0; "
+                "Preemption would not help: 1 node has no pod with a priority below 0; "
                 "1 node rejects it for reasons eviction cannot fix",
             ),
             (wanting("9"), "Preemption would not help: 2 nodes reject it for reasons eviction cannot fix"),
             (
                 wanting().host_port(80),
-                "Preemption would not help: 1 node would reject it without such pods, too: "
+                "Preemption would not help: 1 node would reject it even after evictions: "
                 "node(s) didn't have free ports for the requested pod ports; "
                 "1 node rejects it for reasons eviction cannot fix",
             ),
@@ -237,7 +237,7 @@ class TestWhyNot:
     def test_it_waits_for_victims_that_are_leaving(self) -> None:
         leaving = there("p", "a", cpu="2").terminating().condition("DisruptionTarget", "True", "PreemptionByScheduler")
         found = told(Cluster([small("a")], [leaving]), wanting().nominated("a"))
-        assert found.sentence == "Preemption waits: a pod that was preempted for it is still leaving a"
+        assert found.sentence == "Preemption is waiting: a preempted pod is still terminating on a"
 
     def test_nothing_is_said_for_a_pod_that_fits_is_placed_or_gated(self) -> None:
         rig = Rig()

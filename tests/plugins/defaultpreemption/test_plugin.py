@@ -159,7 +159,7 @@ def test_attempts_are_counted_whatever_comes_of_them():
 
 
 def test_a_pod_that_was_not_filtered_cannot_preempt():
-    with pytest.raises(PluginError, match="was not filtered"):
+    with pytest.raises(PluginError, match="has no Filter results"):
         make(None, handle(state())).post_filter(cycle_of(state(), wanting()))
 
 

@@ -14,5 +14,5 @@ def test_images() -> None:
     cluster = Cluster([sized("a").image("app:1", size=100 << 20), sized("b")])
     assert (
         score_difference(cluster, pod("w").image("app:1"), "ImageLocality")
-        == "100 against 0 MiB of its images are there"
+        == "100 against 0 MiB of the pod's images already pulled"
     )

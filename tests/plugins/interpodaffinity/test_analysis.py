@@ -99,13 +99,13 @@ class TestTerms:
 
 
 class TestSentences:
-    def test_nobody_to_be_near_to(self) -> None:
-        assert told(NEAR).sentence == "it must be near app=db by zone, and there is no such pod"
+    def test_no_pod_matches_the_affinity_term(self) -> None:
+        assert told(NEAR).sentence == "it has affinity to app=db by zone, and there is no such pod"
 
-    def test_the_nodes_near_them_and_what_keeps_it_off_those(self) -> None:
+    def test_reports_why_the_nodes_near_matching_pods_are_rejected(self) -> None:
         nodes = [small("a1", "z1").unschedulable(), small("b1", "z2")]
         assert told(NEAR, there("db", "a1", app="db"), nodes=nodes, why="is cordoned").sentence == (
-            "it must be near app=db by zone: default/db on a1; the 1 node near it is cordoned"
+            "it has affinity to app=db by zone: default/db on a1; the 1 node near it is cordoned"
         )
 
     def test_whom_it_keeps_away_from(self) -> None:
@@ -119,15 +119,15 @@ class TestSentences:
     @pytest.mark.parametrize(
         ("number", "said"),
         [
-            (1, "default/shy-0 on a1 has anti-affinity to app=web by hostname, and this pod is one"),
+            (1, "default/shy-0 on a1 has anti-affinity to app=web by hostname, which matches this pod"),
             (
                 2,
                 "default/shy-0 on a1 and default/shy-1 on a1 have anti-affinity to app=web by hostname, "
-                "and this pod is one",
+                "which matches this pod",
             ),
         ],
     )
-    def test_who_keeps_away_from_it(self, number: int, said: str) -> None:
+    def test_names_the_existing_pods_with_anti_affinity(self, number: int, said: str) -> None:
         shy = pod_term(HOST, {"app": "web"})
         pods = [there(f"shy-{each}", "a1").requires_pods(shy, anti=True) for each in range(number)]
         assert told(pod("new").label(app="web"), *pods).sentence == said

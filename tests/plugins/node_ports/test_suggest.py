@@ -29,8 +29,10 @@ def test_each_port_is_one_that_could_be_given_up() -> None:
     ]
 
 
-def test_only_those_are_told_that_help() -> None:
-    assert sentences(NEW, pod("x").on("a").host_port(80)) == ["giving up host port 80/TCP (for a Service, say) opens a"]
+def test_suggests_dropping_a_port_only_if_it_helps() -> None:
+    assert sentences(NEW, pod("x").on("a").host_port(80)) == [
+        "dropping host port 80/TCP (for example, use a Service instead) opens a"
+    ]
     assert sentences(NEW, pod("x").on("a").host_port(80).host_port(443)) == []
 
 
@@ -45,19 +47,21 @@ def test_the_pod_keeps_its_other_ports_and_the_port_itself_stays_open_in_it() ->
     assert [inside for inside, _ in after] == [inside for inside, _ in before]
 
 
-def test_of_ports_that_differ_in_the_address_only_one_is_given_up() -> None:
+def test_drops_only_the_port_with_the_conflicting_address() -> None:
     waits = pod("new").host_port(80, address="10.0.0.1").host_port(80, address="10.0.0.2")
     holder = pod("x").on("a").host_port(80, address="10.0.0.1")
-    assert sentences(waits, holder) == ["giving up host port 10.0.0.1:80/TCP (for a Service, say) opens a"]
+    assert sentences(waits, holder) == [
+        "dropping host port 10.0.0.1:80/TCP (for example, use a Service instead) opens a"
+    ]
     change = next(each for each in found(waits, holder) if each.details["hostPort"] == "10.0.0.1:80/TCP")
     containers = change.edited(waits.build()).spec.containers
     assert [port.host_port for container in containers for port in container.ports] == [0, 80]
 
 
-def test_so_with_protocols() -> None:
+def test_drops_only_the_port_with_the_conflicting_protocol() -> None:
     waits = pod("new").host_port(53, "UDP").host_port(53)
     assert sentences(waits, pod("x").on("a").host_port(53, "UDP")) == [
-        "giving up host port 53/UDP (for a Service, say) opens a"
+        "dropping host port 53/UDP (for example, use a Service instead) opens a"
     ]
 
 

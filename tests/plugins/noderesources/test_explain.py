@@ -52,7 +52,7 @@ def test_requests() -> None:
         == "25% against 75% of CPU and 12% against 38% of memory requested"
     )
     assert score_difference(cluster, waiting, "NodeResourcesBalancedAllocation") == (
-        "CPU and memory are requested 13 against 37 percentage points apart"
+        "requested CPU and memory differ by 13 against 37 percentage points"
     )
 
 

@@ -33,7 +33,4 @@ class TestTaints:
 
 def test_taints() -> None:
     cluster = Cluster([sized("a"), sized("b").taint("x", effect="PreferNoSchedule")])
-    assert (
-        score_difference(cluster, pod("w"), "TaintToleration")
-        == "0 against 1 taint with effect PreferNoSchedule not tolerated"
-    )
+    assert score_difference(cluster, pod("w"), "TaintToleration") == "0 against 1 untolerated PreferNoSchedule taint"

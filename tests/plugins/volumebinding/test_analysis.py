@@ -30,34 +30,34 @@ def surveyed(*objects: Any, waits: Any = WAITS) -> Survey:
     return Survey(cluster.state, cluster.profile, cluster.info(waits))
 
 
-def test_the_most_there_is() -> None:
+def test_reports_the_largest_free_capacity() -> None:
     assert facts(BIG, capacity("a", "5Gi", **IN_A), capacity("b", "8Gi", host="b2")) == (
-        "claim data wants 10Gi of StorageClass wait; the largest free capacity is 8Gi, on b2",
+        "claim data requests 10Gi of StorageClass wait; the largest free capacity is 8Gi, on b2",
     )
 
 
-def test_what_keeps_the_pod_off_the_nodes_that_have_enough() -> None:
+def test_reports_why_nodes_with_enough_capacity_are_rejected() -> None:
     full = [pod(f"p{number}").cpu("2").on(f"b{number}") for number in (1, 2)]
     assert facts(BIG, capacity("a", "5Gi", **IN_A), capacity("b", "20Gi", **IN_B), pods=full) == (
-        "claim data wants 10Gi of StorageClass wait, which is free in zone-b; the 2 nodes there lack CPU",
+        "claim data requests 10Gi of StorageClass wait, which is free in zone-b; the 2 nodes there lack CPU",
     )
 
 
-def test_there_is_no_node_where_there_is_enough() -> None:
+def test_reports_capacity_in_a_zone_without_nodes() -> None:
     assert facts(BIG, capacity("c", "20Gi", **IN_C)) == (
-        "claim data wants 10Gi of StorageClass wait, which is free in zone-c; no node is there",
+        "claim data requests 10Gi of StorageClass wait, which is free in zone-c; no node is there",
     )
 
 
-def test_nobody_tells() -> None:
-    assert facts(BIG) == ("claim data wants 10Gi of StorageClass wait; no CSIStorageCapacity reports free space",)
+def test_reports_that_no_capacity_is_published() -> None:
+    assert facts(BIG) == ("claim data requests 10Gi of StorageClass wait; no CSIStorageCapacity reports free space",)
 
 
-def test_a_claim_that_finds_room_is_not_told_of_where_another_one_finds_none() -> None:
+def test_reports_only_the_claim_that_lacks_capacity() -> None:
     waits = pod("x").set("spec.volumes", uses("data", "logs"))
     objects = (BIG, claim("logs", size="1Gi"), capacity("a", "5Gi", **IN_A))
     told = Cluster(NODES, (), [*CLASS, *objects]).why_not(waits).facts[2:]
-    assert told == ("claim data wants 10Gi of StorageClass wait; the largest free capacity is 5Gi, in zone-a",)
+    assert told == ("claim data requests 10Gi of StorageClass wait; the largest free capacity is 5Gi, in zone-a",)
 
 
 def test_places_are_named_by_what_the_driver_goes_by() -> None:

@@ -51,16 +51,16 @@ class TestSmallerClaim:
 
 
 class TestMoreStorage:
-    def test_where_there_is_some(self) -> None:
+    def test_suggests_more_capacity_where_some_is_reported(self) -> None:
         on_a1, in_b = capacity("a", "5Gi", host="a1"), capacity("b", "3Gi", **IN_B)
-        told = "10Gi free of StorageClass wait in zone-b (3Gi is there now) opens b1 and b2"
+        told = "10Gi of free capacity in StorageClass wait in zone-b (3Gi is free now) opens b1 and b2"
         assert helps(BIG, on_a1, in_b)["freeStorage"] == told
-        told = "10Gi free of StorageClass wait on a1 (5Gi is there now) opens a1"
+        told = "10Gi of free capacity in StorageClass wait on a1 (5Gi is free now) opens a1"
         assert helps(BIG, on_a1)["freeStorage"] == told
 
-    def test_where_the_driver_tells_of_none(self) -> None:
+    def test_suggests_capacity_where_none_is_reported(self) -> None:
         assert helps(BIG)["freeStorage"] == (
-            "10Gi free of StorageClass wait on any of 4 nodes (a1, a2, b1, ...), "
+            "10Gi of free capacity in StorageClass wait on any of 4 nodes (a1, a2, b1, ...), "
             "for which no CSIStorageCapacity is reported"
         )
 

@@ -129,7 +129,7 @@ class TestHostileTexts:
     def test_nested_aliases_do_not_fill_the_memory(self) -> None:
         lines = ["a0: &a0 [x, x, x, x, x, x, x, x, x, x]"]
         lines += [f"a{n}: &a{n} [{', '.join([f'*a{n - 1}'] * 10)}]" for n in range(1, 9)]
-        with pytest.raises(YamlError, match="aliases repeat too much"):
+        with pytest.raises(YamlError, match="aliases expand to too much data"):
             value("\n".join(lines))
 
     @pytest.mark.parametrize("depth", [800, 100_000])

@@ -27,6 +27,7 @@ async def test_pods_without_a_group_and_ordinary_pods():
     rig = ExplainRig(1)
     rig.put(pod("bare").scheduler("volcano"), pod("plain").cpu("2"))
     assert (
-        "no controller has given it a PodGroup" in (await rig.api.evaluate("default", "bare")).decision.summary.message
+        "no controller has created a PodGroup for it"
+        in (await rig.api.evaluate("default", "bare")).decision.summary.message
     )
     assert (await rig.api.evaluate("default", "plain")).why_not is not None

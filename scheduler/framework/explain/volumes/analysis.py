@@ -194,10 +194,13 @@ def _facts(survey: Survey, claim: Claim, why: Callable[[list[int]], str]) -> Ite
             yield f"claim {claim.name} is not bound, and its StorageClass {name} does not exist"
         else:
             mode = storage_class.volume_binding_mode if storage_class is not None else None
-            yield f"claim {claim.name} is not bound; its StorageClass {name or '(none)'} binds {mode or 'Immediate'}"
+            yield (
+                f"claim {claim.name} is not bound; its StorageClass {name or '(none)'} "
+                f"has volumeBindingMode {mode or 'Immediate'}"
+            )
     if is_exclusive(claim):
         for pod in users(survey, claim.name)[:3]:
-            yield f"claim {claim.name} is {EXCLUSIVE}, and {pod.key} on {pod.node_name} has it"
+            yield f"claim {claim.name} is {EXCLUSIVE}, and {pod.key} on {pod.node_name} uses it"
 
 
 def _nodes_near(survey: Survey, volume: PersistentVolume, why: Callable[[list[int]], str]) -> str:

@@ -101,13 +101,13 @@ class TestWhichNodes:
 class TestWhatIsSaid:
     def test_only_the_node_where_it_hurts_least_is_told(self) -> None:
         told = helps(("removePods",), NEW, [small("a"), small("b")], there("x", "a", "2", 50), there("y", "b", "2", 20))
-        assert told == ["default/y gone from b (1 pod of priority 20) opens b"]
+        assert told == ["removing default/y from b (1 pod of priority 20) opens b"]
 
     def test_pods_of_the_same_kind_would_only_want_to_come_back(self) -> None:
         nodes = [small("a"), small("b")]
         alike, other = there("web-1", "a", "2").label(app="web"), there("y", "b", "2", 5)
         told = helps(("removePods",), NEW.label(app="web"), nodes, alike, other)
-        assert told[0].startswith("default/y gone from b")
+        assert told[0].startswith("removing default/y from b")
 
 
 class TestPriority:

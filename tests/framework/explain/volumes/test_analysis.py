@@ -146,9 +146,9 @@ class TestFacts:
             ([claim("data", "gone")], "claim data is not bound, and its StorageClass gone does not exist"),
             (
                 [claim("data", "s"), storage_class("s", mode="Immediate")],
-                "claim data is not bound; its StorageClass s binds Immediate",
+                "claim data is not bound; its StorageClass s has volumeBindingMode Immediate",
             ),
-            ([claim("data", "")], "claim data is not bound; its StorageClass (none) binds Immediate"),
+            ([claim("data", "")], "claim data is not bound; its StorageClass (none) has volumeBindingMode Immediate"),
         ],
     )
     def test_why_a_claim_has_no_volume(self, objects: list[Any], fact: str) -> None:

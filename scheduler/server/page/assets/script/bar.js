@@ -53,7 +53,7 @@ export class Bar {
     const [words, title] = STATES[name];
     this.#state.className = `state ${name}`;
     this.#state.title = title;
-    const text = name === "failing" ? `${words}, again in ${seconds(Math.round(wait / 1000))}` : words;
+    const text = name === "failing" ? `${words}, retrying in ${seconds(Math.round(wait / 1000))}` : words;
     if (this.#state.textContent !== text) this.#state.textContent = text;
   }
 

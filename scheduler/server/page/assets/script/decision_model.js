@@ -52,8 +52,8 @@ export function sentence(decision) {
   const scores = new Scores(decision);
   if (summary.result === "Scheduled") return placed(decision, scores);
   if (summary.result === "Gated") return "Not tried: the pod is held back by a scheduling gate.";
-  if (summary.result === "Error") return "The attempt failed; the pod is tried again.";
-  if (summary.feasible > 0) return `${plural(summary.feasible, "node")} fit, and the pod was rejected after that.`;
+  if (summary.result === "Error") return "The attempt failed; the pod will be retried.";
+  if (summary.feasible > 0) return `${plural(summary.feasible, "node")} fit, but the pod was rejected after filtering.`;
   const nodes = summary.nodes ?? 0;
   const parts = [nodes === 0 ? "There are no nodes." : `None of ${plural(nodes, "node")} fits.`];
   if (summary.nominatedNode) parts.push(`Evictions are making room on ${summary.nominatedNode}.`);

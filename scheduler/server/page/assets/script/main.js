@@ -84,7 +84,7 @@ function show() {
   app.title(TITLES[name]);
   scrollTo(0, 0);
   if (view === undefined || !complete) {
-    fill(root, heading("", "Nothing here"), notice("There is no view at this address."), el("p", {}, el("a", { href: "#/" }, "To the queue")));
+    fill(root, heading("", "Nothing here"), notice("There is no view at this address."), el("p", {}, el("a", { href: "#/" }, "Go to the queue")));
     leave = () => {};
   } else leave = view(root, route, app);
 }

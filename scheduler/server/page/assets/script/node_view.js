@@ -14,7 +14,7 @@ export function nodeView(root, { parts }, app) {
   const about = el("div");
   const pods = el("div");
   const body = el("tbody");
-  const none = notice("No decision on record chose this node.");
+  const none = notice("No recorded decision chose this node.");
   const polls = [
     app.poll("nodes", (data) => fill(about, fullness(new Cluster(data), name)), (error) => fill(about, notice(error.message, "warn"))),
     app.poll(
@@ -27,8 +27,8 @@ export function nodeView(root, { parts }, app) {
       keep(body, page.items, ({ id }) => id, ({ result }) => result, row);
     }),
   ];
-  const all = el("a", { href: href(["decisions"], { node: name }) }, "All decisions for it");
-  fill(root, heading("Node", name), about, pods, section("Latest decisions for it", list(body), none, el("p.small", {}, all)));
+  const all = el("a", { href: href(["decisions"], { node: name }) }, "All decisions for this node");
+  fill(root, heading("Node", name), about, pods, section("Latest decisions for this node", list(body), none, el("p.small", {}, all)));
   app.title(name);
   app.arrived();
   return () => polls.forEach((poll) => poll.end());
@@ -36,7 +36,7 @@ export function nodeView(root, { parts }, app) {
 
 function fullness(model, name) {
   const row = model.names.indexOf(name);
-  if (row < 0) return notice("There is no node of this name now.", "warn");
+  if (row < 0) return notice("This node does not currently exist.", "warn");
   const boxes = model.resources.map((resource) => {
     const share = model.share(row, resource);
     const words = `${resource}: ${amount(resource, model.used(resource, row))} of ${amount(resource, model.room(resource, row))}`;

@@ -34,7 +34,7 @@ export class PackingMap {
     this.#canvas = el("canvas.packing-canvas", {
       role: "application",
       tabindex: 0,
-      "aria-label": "Map of the nodes by allocation. The arrow keys move from node to node, Enter opens one. The table below has the same.",
+      "aria-label": "Map of the nodes by allocation. Use the arrow keys to select a node and Enter to open it. The table below shows the same data.",
       on: {
         pointermove: (event) => this.#hover(event),
         pointerleave: () => hideTooltip(),

@@ -50,7 +50,7 @@ export class ReportSource {
 
   async #read(place) {
     const packed = this.#responses.get(place);
-    if (packed === undefined) throw new SourceError(404, place.endsWith("/evaluation") ? "It was not computed." : "This report does not have it.");
+    if (packed === undefined) throw new SourceError(404, place.endsWith("/evaluation") ? "This evaluation is not included in the report." : "Not included in this report.");
     return unpacked(packed);
   }
 

@@ -24,7 +24,7 @@ export function steps(list) {
       failed || step.error ? el("span.step-error", {}, [failed ? code : "", step.error ?? ""].filter(Boolean).join(": ")) : null,
     );
   });
-  return [el("ol.steps", {}, rows), el("p.dim.small", {}, `${plural(list.length, "step")}, ${seconds(total)} in all`)];
+  return [el("ol.steps", {}, rows), el("p.dim.small", {}, `${plural(list.length, "step")}, ${seconds(total)} in total`)];
 }
 
 const WORDS = {

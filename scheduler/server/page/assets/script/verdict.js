@@ -57,7 +57,7 @@ function comparison(scores, winner, rest, selected) {
   const over = against === null ? null : el("th", { scope: "col" }, el("span.over", {}, `Winner over ${scores.names[against]}`));
   return el(
     "div.scroll",
-    { role: "region", tabindex: 0, "aria-label": "Winner compared" },
+    { role: "region", tabindex: 0, "aria-label": "Comparison with the winner" },
     el(
       "table.comparison",
       {},
