@@ -37,6 +37,15 @@ BERTH = (
     f"{shlex.quote(sys.executable)} -m scheduler run --config {{config:{CONFIGURATIONS}/berth-qps5000.yaml}} {LISTEN}"
 )
 KUBE = f"{{kube}} --config {{config:{CONFIGURATIONS}/kube-scheduler-qps5000.yaml}} {LISTEN}"
+CHART_BERTH = (
+    f"{shlex.quote(sys.executable)} -m e2e.perf.in_pod {{dir}}/account {{server}} {{token}} {{ca}} run "
+    f"--config {{config:{CONFIGURATIONS}/berth-chart.yaml}} {LISTEN} --logging-format=text -v=2 --scheduler-profiles"
+)
+CHART_KUBE = (
+    f"{{kube}} --config {{config:{CONFIGURATIONS}/kube-scheduler-elected.yaml}} {LISTEN} -v=2 "
+    "--authentication-kubeconfig {kubeconfig} --authorization-kubeconfig {kubeconfig}"
+)
+CRD = REPOSITORY / "charts" / "berth" / "crds" / "schedulerprofiles.yaml"
 WORKLOADS = "basic,pod-anti-affinity,topology-spread,preferred-pod-affinity"
 
 # heading, path in a result, digits after the point
@@ -46,7 +55,7 @@ FIGURES = (
     ("latency p50 ms", ("latency_ms", "P50"), 0),
     ("latency p99 ms", ("latency_ms", "P99"), 0),
     ("peak RSS MiB", ("scheduler_peak_rss_mib",), 0),
-    ("start CPU s", ("scheduler_cpu_startup_s",), 1),
+    ("start CPU s", ("scheduler_cpu_startup_s",), 2),
     ("ready s", ("ready_s",), 1),
     ("bound", ("bound",), 0),
     ("violations", ("n_violations",), 0),
@@ -114,7 +123,7 @@ def run(options: argparse.Namespace, further: list[str]) -> int:
         command = [str(directory / "bench"), "pair", "--bin-dir", folder, "--json", str(results)]
         command += ["--workloads", options.workloads, "--nodes", str(options.nodes)]
         command += ["--rounds", str(options.rounds)]
-        kube = KUBE.replace("{kube}", str(directory / "kube-scheduler"))
+        kube = (CHART_KUBE if options.chart else KUBE).replace("{kube}", str(directory / "kube-scheduler"))
         command += ["--a-label", "kube-scheduler", "--a", _with_gates(kube, options)]
         command += ["--b-label", "berth", "--b-name", "berth", "--b", _with_gates(options.berth, options)]
         command += [*(["--floor"] if options.floor else []), *further]
@@ -160,12 +169,23 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--workloads", default=WORKLOADS, help="comma-separated (default %(default)s)")
     parser.add_argument("--nodes", type=int, default=500, help="default %(default)s")
     parser.add_argument("--rounds", type=int, default=3, help="runs of each scheduler (default %(default)s)")
-    parser.add_argument("--berth", default=BERTH, metavar="CMD", help="with the placeholders of README.md")
+    parser.add_argument("--berth", metavar="CMD", help="with the placeholders of README.md")
+    parser.add_argument(
+        "--chart",
+        action="store_true",
+        help="run Berth as the chart's defaults do: in-cluster credentials, SchedulerProfiles, leader election and "
+        "delegated authentication; kube-scheduler gets the last two as well",
+    )
     parser.add_argument("--gates", default="", metavar="A=true,B=false", help="feature gates of both schedulers")
     parser.add_argument("--floor", action="store_true", help="in turn with a binder that picks at random, in Go")
     parser.add_argument("--stages", action="store_true", help="sample where Berth's CPU goes, in a run more a workload")
     parser.add_argument("--json", type=Path, metavar="FILE", help="keep the results here")
     options, further = parser.parse_known_args(arguments)
+    if options.chart and options.stages:
+        parser.error("--stages cannot be combined with --chart")
+    options.berth = options.berth or (CHART_BERTH if options.chart else BERTH)
+    if options.chart:
+        further += ["--objects", str(CRD)]
     try:
         return run(options, further)
     except tools.ToolError as error:
