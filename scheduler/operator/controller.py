@@ -9,12 +9,14 @@ from __future__ import annotations
 import asyncio
 import logging
 from datetime import UTC, datetime
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 import msgspec
 
 from scheduler.api.objects import ObjectReference
 from scheduler.client.errors import ApiError, TransportError
+from scheduler.operator.handover import Handover
 from scheduler.operator.reconcile import ProfileResources
 from scheduler.operator.status import Outcome, ProfileState, status_of
 from scheduler.operator.watch import GROUP, KIND, PATH, VERSION, watch_profiles
@@ -49,7 +51,12 @@ _REASONS: Final = {
 }
 
 
+class _ListMeta(msgspec.Struct, rename="camel"):
+    resource_version: str = ""
+
+
 class _List(msgspec.Struct):
+    metadata: _ListMeta = msgspec.field(default_factory=_ListMeta)
     items: list[dict[str, Any]] | None = None
 
 
@@ -77,6 +84,7 @@ class ProfileOperator:
         self._connection = connection
         self._on_signals_taken = on_signals_taken
         self._problem = ""
+        self._listed = _List()
         self._outcomes: Mapping[str, Outcome] = {}
         self._reported: dict[str, tuple[int, ProfileState]] = {}
         self._written: dict[str, Any] = {}
@@ -94,6 +102,7 @@ class ProfileOperator:
         if self._problem:
             log.info("SchedulerProfiles can be read now")
             self._problem = ""
+        self._listed = response
         self.resources.replace(response.items or [])
         return True
 
@@ -137,10 +146,12 @@ class ProfileOperator:
     # internals
 
     async def _watch(self) -> None:
-        """Watch until kopf stops. Periodic relists recover any missed events."""
+        """Watch from the last list until the watch ends. Periodic relists recover any missed events."""
         reading = asyncio.create_task(self._relist(), name="SchedulerProfiles: read again")
+        with_kopf = partial(watch_profiles, self._connection, on_signals_taken=self._on_signals_taken)
         try:
-            await watch_profiles(self._connection, self._on_event, on_signals_taken=self._on_signals_taken)
+            watch = Handover(self._session, self._on_event, with_kopf)
+            await watch.run(self._listed.metadata.resource_version, profile_exists=bool(self._listed.items))
         except Exception as exc:
             log.warning("the watch of SchedulerProfiles ended (%s: %s)", type(exc).__name__, exc)
         finally:
@@ -153,9 +164,15 @@ class ProfileOperator:
             await self.load()
 
     def _on_event(self, kind: str | None, body: Mapping[str, Any]) -> None:
+        """Apply an event, unless a list or the other watch of a handover has delivered a newer state."""
+        metadata = body["metadata"]
+        known = self.resources.get(metadata["name"])
+        if known is not None and known.uid != metadata.get("uid"):
+            known = None
         if kind == "DELETED":
-            self.resources.remove(body["metadata"]["name"])
-        else:
+            if known is not None:
+                self.resources.remove(known.name)
+        elif known is None or known.generation <= metadata.get("generation", 0):
             self.resources.set(body)
 
     def _log_read_error(self, problem: Exception) -> None:

@@ -1,6 +1,6 @@
 """Watches custom resources with kopf, using this process's event loop and credentials.
 
-Importing kopf is slow, so this module is loaded only for SchedulerProfiles, and before the leader election.
+kopf is large, so it is imported in a thread when the first watch starts.
 kopf only reads: it has no peers, posts no events, and runs API discovery once. Its session is outside the write fence,
 so that session rejects every write.
 """
@@ -12,12 +12,14 @@ import logging
 from typing import TYPE_CHECKING, Any, Final, cast
 
 import aiohttp
-import kopf
 
 from scheduler.client.transport.aiohttp_session import aiohttp_session
+from scheduler.concurrency.imports import import_in_thread
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Mapping
+
+    import kopf
 
     from scheduler.client.auth import Connection
 
@@ -59,6 +61,9 @@ async def watch_resource(
     Ends when kopf stops, for example because the CRD was deleted or access was revoked. kopf installs SIGTERM and
     SIGINT handlers at startup; `on_signals_taken` is called before a signal can be delivered, to restore Berth's.
     """
+    await import_in_thread("kopf")
+    import kopf
+
     # kopf's fatal error is also raised here, so it can be logged as one line instead of three tracebacks.
     logging.getLogger("kopf").setLevel(logging.CRITICAL)
     registry = kopf.OperatorRegistry()
@@ -102,6 +107,8 @@ def _read_only_session(connection: Connection) -> aiohttp.ClientSession:
 
 
 def _settings(settings: kopf.OperatorSettings) -> kopf.OperatorSettings:
+    import kopf
+
     # Every other kopf operator may use the default names, and kopf would treat their marks as its own.
     settings.persistence.finalizer = FINALIZER
     settings.persistence.diffbase_storage = kopf.AnnotationsDiffBaseStorage(prefix=GROUP)

@@ -160,6 +160,31 @@ class TestFollowing:
             task.cancel()
             await asyncio.wait({task})
 
+    async def test_an_event_older_than_the_known_state_is_ignored(self) -> None:
+        async with world() as it:
+            it.operator._on_event("MODIFIED", body("a", generation=2, plugins=HEAVY))
+            it.operator._on_event(None, body("a", generation=1, plugins=LIGHT))
+            predecessor = body("a")
+            predecessor["metadata"]["uid"] = "earlier"
+            it.operator._on_event("DELETED", predecessor)
+            assert it.weight("ImageLocality") == 8
+
+    async def test_a_crd_and_a_profile_that_come_later_are_found(
+        self, eventually: Any, monkeypatch: pytest.MonkeyPatch
+    ) -> None:
+        monkeypatch.setattr("scheduler.operator.controller.AGAIN", 0.05)
+        async with world() as it:
+            task = asyncio.create_task(it.operator.run())
+            await eventually(lambda: it.server.seen("GET", PATH))
+            monkeypatch.setattr("scheduler.operator.controller.AGAIN", 1.0)
+            added = {"type": "ADDED", "object": body("a", plugins=HEAVY)}
+            watchable(it.server)
+            it.server.on("GET", PATH, served(listing(), stream(added, end="silence")))
+            await eventually(lambda: it.weight("ImageLocality") == 8)
+            await eventually(lambda: it.server.seen("GET", "/api/v1"))  # kopf's discovery
+            task.cancel()
+            await asyncio.wait({task})
+
 
 @pytest.mark.looptime
 async def test_a_failing_watch_warns_and_backs_off(
@@ -173,7 +198,7 @@ async def test_a_failing_watch_warns_and_backs_off(
             await asyncio.sleep(100)  # a watch that lasts resets the backoff
         raise OSError("broken")
 
-    monkeypatch.setattr("scheduler.operator.controller.watch_profiles", failing_watch)
+    monkeypatch.setattr("scheduler.operator.controller.Handover.run", failing_watch)
     operator = World(Mock(), Mock(request=AsyncMock(return_value=b"{}"))).operator
     with pytest.raises(TimeoutError):
         await asyncio.wait_for(operator.run(), 120)
