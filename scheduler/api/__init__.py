@@ -1,1 +1,1 @@
-"""Typed, trimmed views of Kubernetes objects, and the arithmetic that their fields need."""
+"""Typed subsets of Kubernetes objects, with helpers for their quantities, selectors and other fields."""

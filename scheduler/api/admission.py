@@ -147,4 +147,4 @@ WORKLOAD_RESOURCES: Final = frozenset(
     {"*", "*/*", "pods", "pods/*", "pods/binding", "pods/eviction", "persistentvolumeclaims"}
     | {"deployments", "replicasets", "replicationcontrollers", "statefulsets", "daemonsets", "jobs", "cronjobs"}
 )
-"""The resources in an admission rule through which it can change or reject pods and claims."""
+"""The resources that an admission rule must match to change or reject pods and claims."""

@@ -1,7 +1,7 @@
-"""Amounts of resources with the arithmetic of apimachinery, its overflows included.
+"""Resource quantities with apimachinery's arithmetic, including its overflow behavior.
 
 A quantity is ``unscaled * 10**scale``. Like ``resource.Quantity`` it has two representations, one limited to
-an int64 and one of any size ("big"), and which one a text gets decides how ``value`` and ``milli_value``
+an int64 and one of any size ("big"). The representation determines how ``value`` and ``milli_value``
 behave beyond 2**63 and for negative fractions. Source: k8s.io/apimachinery/pkg/api/resource.
 """
 
@@ -33,7 +33,7 @@ MAX_DIGITS: Final = 1_200
 
 
 class QuantityError(ValueError):
-    """A text is not a quantity, or an amount is too far out of range to be computed with."""
+    """A string is not a valid quantity, or an amount is too far out of range for arithmetic."""
 
 
 class Quantity:
@@ -50,7 +50,7 @@ class Quantity:
 
     @property
     def sign(self) -> int:
-        """-1, 0 or 1."""
+        """The sign of the amount: -1, 0 or 1."""
         return (self.unscaled > 0) - (self.unscaled < 0)
 
     def value(self) -> int:
@@ -71,8 +71,8 @@ class Quantity:
     def scaled_value(self, scale: int) -> int:
         """Return the amount in units of ``10**scale`` as an int64.
 
-        Rounds away from zero in the int64 representation and up in the big one. What doesn't fit wraps,
-        or is 0 in the former, except for the exponents that ``positiveScaleInt64`` multiplies at once.
+        Rounds away from zero in the int64 representation and up in the big one. On overflow, the big one wraps.
+        The int64 one returns 0, but wraps for the exponents that ``positiveScaleInt64`` multiplies unchecked.
         """
         if self.big:
             return self._scaled_big(self.scale - scale)
@@ -130,7 +130,7 @@ class Quantity:
             return (self.unscaled > other.unscaled) - (self.unscaled < other.unscaled)
         if self.sign != other.sign or self.sign == 0:
             return (self.sign > other.sign) - (self.sign < other.sign)
-        # The number of digits before the point settles it, or bounds the power of ten below.
+        # The number of integer digits either decides the comparison or bounds the power of ten below.
         mine, theirs = _magnitude(self), _magnitude(other)
         if mine != theirs:
             return self.sign if mine > theirs else -self.sign
@@ -153,7 +153,7 @@ class Quantity:
         return hash((unscaled, self.scale + exponent if unscaled else 0))
 
     def __str__(self) -> str:
-        """Return the canonical text, or the text that was parsed where that is canonical enough for Go."""
+        """Return the canonical text, or the original text if Go treats that as canonical."""
         return self._text or self._canonical()
 
     def __repr__(self) -> str:

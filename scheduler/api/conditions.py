@@ -23,12 +23,12 @@ def find_condition(pod: Pod, condition_type: str) -> PodCondition | None:
 
 
 def pod_priority(pod: Pod) -> int:
-    """Return ``spec.priority``, or 0 for a pod made when there was no default priority class."""
+    """Return ``spec.priority``, or 0 for a pod created without a default PriorityClass."""
     return pod.spec.priority if pod.spec.priority is not None else 0
 
 
 def is_terminal(pod: Pod) -> bool:
-    """Return whether the pod has ended. Such pods don't exist for the scheduler."""
+    """Return whether the pod has succeeded or failed. The scheduler ignores such pods."""
     return pod.status.phase in _TERMINAL_PHASES
 
 

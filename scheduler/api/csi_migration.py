@@ -25,7 +25,7 @@ MIGRATED_PLUGINS: Final = "storage.alpha.kubernetes.io/migrated-plugins"
 
 
 class MigrationError(ValueError):
-    """A volume can't be translated; the text is the library's."""
+    """A volume can't be translated. The message matches csi-translation-lib's."""
 
 
 class InTree(NamedTuple):

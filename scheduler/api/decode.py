@@ -28,9 +28,9 @@ _MESSAGE: Final = re.compile(r"(.*) - at `(?:key in )?\$\.?(.*)`", re.DOTALL)
 
 
 class DecodeError(ValueError):
-    """Input is not an object of the type that was asked for.
+    """The input is not an object of the requested type.
 
-    ``path`` is the field that is wrong ("spec.containers[0].name"), "" if it is the whole input.
+    ``path`` is the invalid field ("spec.containers[0].name"), or "" for the whole input.
     """
 
     def __init__(self, detail: str, path: str = "") -> None:
@@ -45,9 +45,9 @@ class _Envelope(Model, frozen=True, kw_only=True):
 
 
 def decode_object(raw: Input) -> Model:
-    """Decode an object of any kind in ``resources.KINDS``, given as JSON or as what JSON was decoded to.
+    """Decode an object of any kind in ``resources.KINDS``, given as encoded or decoded JSON.
 
-    Raises DecodeError if its apiVersion and kind aren't among those, or as ``decode_as``.
+    Raises DecodeError for an unknown apiVersion and kind, and in the same cases as ``decode_as``.
     """
     envelope = decode_as(_Envelope, raw)
     kind = KINDS.get((envelope.api_version, envelope.kind))
@@ -58,7 +58,7 @@ def decode_object(raw: Input) -> Model:
 
 
 def decode_as(type_: type[T], raw: Input) -> T:
-    """Decode an object of a known type, given as JSON or as what JSON was decoded to.
+    """Decode an object of a known type, given as encoded or decoded JSON.
 
     Fields that the type doesn't have are skipped. Raises DecodeError if it is not JSON, is nested too deeply, or
     has a field of the wrong type.
@@ -124,9 +124,9 @@ def _fields(type_: Any) -> dict[str, inspect.Type]:
 
 
 def _completed(value: Any, expected: inspect.Type) -> Any:
-    """Return a decoded JSON value with nulls made empty values and numbers quantities, where the type has them.
+    """Convert nulls to empty values and numbers to quantities, wherever the target type expects them.
 
-    What doesn't fit the type stays as it is, for the strict conversion to complain about.
+    Values that do not match the type are left unchanged, so that the strict conversion reports them.
     """
     expected, quantity = _unwrapped(expected)
     if isinstance(expected, inspect.StructType) and isinstance(value, dict):

@@ -1,8 +1,8 @@
-"""The defaults that an API server gives to objects, for objects that come from files.
+"""Applies the API server's defaults to objects that come from files.
 
-Objects of a cluster have them already. Only fields that scheduling reads are filled in. Defaults that a server
+Objects from a cluster already have them. Only fields that scheduling reads are filled in. Defaults that a server
 sets only when it creates an object (pod-level requests from those of the containers, priorities from priority
-classes) are not among them.
+classes) are not applied.
 
 Source: k8s.io/kubernetes pkg/apis/*/v1/defaults.go and zz_generated.defaults.go.
 """
@@ -25,9 +25,9 @@ Json = dict[str, Any]
 def apply_defaults(obj: Json) -> Json:
     """Return a copy of an object with the API server's defaults, and with a uid and resourceVersion if it has none.
 
-    A uid is made up of kind, namespace and name, so that it stays the same when the file is read again.
-    Objects of a kind without defaults are returned as they are otherwise. Fields of the wrong type are left alone
-    for decoding to complain about. Raises DecodeError if a quantity doesn't parse or the object isn't JSON.
+    The uid is derived from kind, namespace and name, so that it stays the same when the file is read again.
+    Objects of a kind without defaults are otherwise unchanged. Fields of the wrong type are left unchanged,
+    so that decoding reports them. Raises DecodeError if a quantity doesn't parse or the object isn't JSON.
     """
     try:
         copy: Json = msgspec.json.decode(msgspec.json.encode(obj), type=dict)
@@ -214,7 +214,7 @@ def _children(parent: Json, name: str) -> Iterator[tuple[int, Json]]:
 
 
 def _fill(parent: Json, /, **values: object) -> None:
-    """Set the fields that are absent, null or empty text or maps; false and 0 are values."""
+    """Set the fields that are absent, null, an empty string or an empty map. False and 0 count as set."""
     for name, value in values.items():
         if parent.get(name) in (None, "", {}):
             parent[name] = value

@@ -21,7 +21,7 @@ def wrap32(number: int) -> int:
 
 
 def low64(number: int) -> int:
-    """Return what Go's ``big.Int.Int64`` makes of a number of any size: the low 64 bits, with its sign."""
+    """Return the low 64 bits of a number of any size, with its sign, as Go's ``big.Int.Int64`` does."""
     low = wrap64(abs(number))
     return wrap64(-low) if number < 0 else low
 
@@ -40,7 +40,7 @@ def truncating_divmod(dividend: int, divisor: int) -> tuple[int, int]:
 
 
 def parse_int64(text: str) -> int | None:
-    """Return the base-10 number in ``text`` as ``strconv.ParseInt`` does; None if it fails there."""
+    """Return the base-10 number in ``text`` as ``strconv.ParseInt`` does, or None if that would fail."""
     if len(text) > 4096 or not _DECIMAL.fullmatch(text):
         return None
     number = int(text)

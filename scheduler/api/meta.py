@@ -1,8 +1,8 @@
 """Metadata that all Kubernetes objects have, and the small types that many kinds share.
 
 Structs keep only what scheduling reads. An absent (or null) list is ``()``, an absent map ``{}``, an absent
-string ``""``, and whatever is a pointer in Go is ``None`` when absent. Quantities and times stay text here:
-``scheduler.api.quantity`` and ``scheduler.api.times.parse_time`` give them meaning.
+string ``""``, and a field that is a pointer in Go is ``None`` when absent. Quantities and times stay strings here:
+``scheduler.api.quantity`` and ``scheduler.api.times.parse_time`` parse them.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from msgspec import field
 Int32: TypeAlias = Annotated[int, msgspec.Meta(ge=-(2**31), le=2**31 - 1)]
 Int64: TypeAlias = Annotated[int, msgspec.Meta(ge=-(2**63), le=2**63 - 1)]
 
-#: The text of a quantity ("100m", "1Gi"). The mark lets the decoder take JSON numbers here as well.
+#: The text of a quantity ("100m", "1Gi"). The annotation lets the decoder accept JSON numbers too.
 QuantityText: TypeAlias = Annotated[str, msgspec.Meta(extra={"quantity": True})]
 
 #: Resource name ("cpu", "memory", "nvidia.com/gpu") to quantity text.
@@ -40,7 +40,7 @@ class OwnerReference(Model, frozen=True, kw_only=True):
 
 
 class ObjectMeta(Model, frozen=True, kw_only=True):
-    """metav1.ObjectMeta. Times are RFC 3339 texts, or None."""
+    """metav1.ObjectMeta. Times are RFC 3339 strings, or None."""
 
     name: str = ""
     namespace: str = ""

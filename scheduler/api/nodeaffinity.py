@@ -54,7 +54,7 @@ class FieldRequirement(NamedTuple):
 
 
 class Term(NamedTuple):
-    """A node selector term: all its requirements must hold. ``problems`` says why it doesn't parse, if so."""
+    """A node selector term: all its requirements must hold. ``problems`` lists its parse errors."""
 
     labels: Selector | None
     fields: tuple[FieldRequirement, ...]
@@ -69,12 +69,12 @@ class Term(NamedTuple):
 
 
 class CompiledNodeSelector(NamedTuple):
-    """Terms of which one must match. Without any term nothing matches. Immutable and hashable."""
+    """A node selector: one of its terms must match, so an empty one matches nothing. Immutable and hashable."""
 
     terms: tuple[Term, ...]
 
     def matches(self, labels: Labels, node_name: str) -> bool:
-        """Return whether a node matches one of the terms; terms that don't parse are passed over."""
+        """Return whether a node matches one of the terms; terms that don't parse are skipped."""
         return any(term.matches(labels, node_name) for term in self.terms)
 
     @property
@@ -97,7 +97,7 @@ class RequiredNodeAffinity(NamedTuple):
 
 
 class PreferredSchedulingTerms(NamedTuple):
-    """Weighted terms that parse. Immutable and hashable."""
+    """The valid weighted terms of a preferred node affinity. Immutable and hashable."""
 
     terms: tuple[tuple[int, Term], ...]
 
@@ -107,9 +107,9 @@ class PreferredSchedulingTerms(NamedTuple):
 
 
 def compile_node_selector(selector: NodeSelector, path: str = "") -> CompiledNodeSelector:
-    """Compile a node selector. Empty terms are left out, and terms that don't parse are kept as such.
+    """Compile a node selector. Empty terms are dropped, and invalid terms are kept with their errors.
 
-    ``path`` is that of the selector in its object, for messages.
+    ``path`` is the selector's field path, for error messages.
     """
     prefix = f"{path}.nodeSelectorTerms" if path else "nodeSelectorTerms"
     return CompiledNodeSelector(
@@ -147,7 +147,7 @@ def required_node_affinity(node_selector: Mapping[str, str], affinity: Affinity 
 def preferred_scheduling_terms(terms: Sequence[PreferredSchedulingTerm], path: str = "") -> PreferredSchedulingTerms:
     """Compile preferred terms, leaving out empty ones and those of weight 0.
 
-    Raises SelectorError with all that doesn't parse (``NewPreferredSchedulingTerms``).
+    Raises SelectorError with all parse errors (``NewPreferredSchedulingTerms``).
     """
     compiled = [
         (preferred.weight, _compile_term(preferred.preference, f"{path}[{index}]"))

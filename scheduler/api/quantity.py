@@ -57,7 +57,7 @@ _FORMAT_WRONG: Final = "quantities must match the regular expression '^([+-]?[0-
 _NUMERIC_WRONG: Final = "unable to parse numeric part of quantity"
 _SUFFIX_WRONG: Final = "unable to parse quantity's suffix"
 
-# What strings.TrimSpace takes away.
+# The characters that strings.TrimSpace removes.
 _SPACE: Final = (
     "\t\n\v\f\r \x85\xa0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a"
     "\u2028\u2029\u202f\u205f\u3000"
@@ -84,7 +84,7 @@ def _cached(function: Callable[[str], T]) -> Callable[[str], T]:
 def parse(text: str) -> Quantity:
     """Return the quantity in ``text``, with white space around it allowed as in JSON.
 
-    Raises QuantityError with apimachinery's message if it is none.
+    Raises QuantityError with apimachinery's message if it is not a valid quantity.
     """
     text = text.strip(_SPACE)
     if text == "0":

@@ -1,7 +1,7 @@
 """Computes pod resource requests as kube-scheduler does.
 
 Amounts add up as exact decimals and are rounded up once, at the end. Results are in milli-CPU for cpu and
-whole units for all else. All functions raise QuantityError if a quantity of the pod doesn't parse.
+whole units otherwise. All functions raise QuantityError if a quantity of the pod doesn't parse.
 
 An API server never shows an empty resource list, so an empty one counts as absent here.
 
@@ -21,7 +21,7 @@ from scheduler.api.pod import Container, ContainerStatus, Pod, PodSpec
 from scheduler.api.quantity import Quantity, parse
 from scheduler.api.resource_names import CPU, EPHEMERAL_STORAGE, MEMORY, is_pod_level, is_scalar
 
-#: What a container without a request counts as for scoring: milli-CPU and bytes.
+#: The default requests for scoring a container that has none, in milli-CPU and bytes.
 DEFAULT_MILLI_CPU: Final = 100
 DEFAULT_MEMORY: Final = 200 * 1024 * 1024
 
@@ -51,16 +51,16 @@ class PodUsage(NamedTuple):
 
 
 def incoming_requests(pod: Pod) -> dict[str, int]:
-    """Return what a pod asks of a node when it is filtered (``computePodResourceRequest``).
+    """Return a pod's requests for filtering (``computePodResourceRequest``).
 
-    Only names that the scheduler counts are in it. An amount can be 0 and is never negative.
+    Only resources that the scheduler counts are included. An amount can be 0 and is never negative.
     """
     amounts = _pod_requests(pod, use_status=False, pod_level=True)
     return {name: max(0, amount) for name, amount in _counted(amounts).items()}
 
 
 def existing_requests(pod: Pod) -> PodUsage:
-    """Return what an assigned pod takes, with an in-place resize of it (``PodInfo.CalculateResource``)."""
+    """Return an assigned pod's usage, including an in-place resize (``PodInfo.CalculateResource``)."""
     amounts = _pod_requests(pod, use_status=True, pod_level=True)
     defaults = _DEFAULTS
     if _has_pod_level_requests(pod):
@@ -75,11 +75,11 @@ def existing_requests(pod: Pod) -> PodUsage:
 
 
 def scored_requests(pod: Pod, *, nonzero: bool, pod_level: bool) -> dict[str, int]:
-    """Return what a pod asks of each resource when nodes are scored (``calculatePodResourceRequest``).
+    """Return a pod's requests for scoring (``calculatePodResourceRequest``).
 
     NodeResourcesFit takes ``nonzero=True, pod_level=False``: containers without a request for cpu or memory
-    get the defaults. ``nonzero=False, pod_level=True``, NodeResourcesBalancedAllocation's, includes the pod's
-    status: of the resources that the scheduler counts, that is what ``existing_requests`` has. A resource that
+    get the defaults. NodeResourcesBalancedAllocation takes ``nonzero=False, pod_level=True``, which includes the
+    pod's status and equals ``existing_requests`` for the resources that the scheduler counts. A resource that
     isn't in the result counts as 0.
     """
     defaults = _DEFAULTS if nonzero else _NO_DEFAULTS
@@ -100,7 +100,7 @@ def container_totals(spec: PodSpec) -> tuple[Amounts, Amounts]:
 def _pod_requests(
     pod: Pod, *, use_status: bool, pod_level: bool, defaults: Mapping[str, Quantity] = _NO_DEFAULTS
 ) -> Amounts:
-    """``PodRequests`` of the component helpers."""
+    """Return a pod's requests, as ``PodRequests`` in component-helpers does."""
     if use_status and _is_resized(pod):
         amounts = _resized_requests(pod, defaults)
     else:
@@ -113,7 +113,7 @@ def _pod_requests(
 
 
 def _is_resized(pod: Pod) -> bool:
-    """Return whether the status can lead to other requests than the spec."""
+    """Return whether the status can give requests that differ from the spec's."""
     status = pod.status
     if status.allocated_resources is not None or is_resize_infeasible(pod):
         return True

@@ -22,7 +22,7 @@ _NATIVE_DOMAIN: Final = "kubernetes.io/"
 
 
 def is_native(name: str) -> bool:
-    """Return whether the resource is Kubernetes' own: it has no domain, or one that ends in kubernetes.io."""
+    """Return whether the resource is native to Kubernetes: it has no domain, or one that ends in kubernetes.io."""
     return "/" not in name or _NATIVE_DOMAIN in name
 
 
@@ -44,5 +44,5 @@ def is_scalar(name: str) -> bool:
 
 
 def is_pod_level(name: str) -> bool:
-    """Return whether a pod may request the resource as a whole."""
+    """Return whether a pod may request the resource at pod level."""
     return name in (CPU, MEMORY) or is_huge_pages(name)

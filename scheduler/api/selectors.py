@@ -56,7 +56,7 @@ class Requirement(NamedTuple):
     values: tuple[str, ...] = ()
 
     def matches(self, labels: Labels) -> bool:
-        """Return whether labels satisfy the requirement. ``NotIn`` does so without the key, too."""
+        """Return whether labels satisfy the requirement. ``NotIn`` also matches if the key is absent."""
         return _MATCHERS[self.operator](self, labels.get(self.key))
 
     def __str__(self) -> str:
@@ -64,7 +64,7 @@ class Requirement(NamedTuple):
 
 
 class Selector:
-    """Requirements that all must hold, or a selector that matches nothing. Immutable and hashable.
+    """A label selector: requirements that must all hold, or one that matches nothing. Immutable and hashable.
 
     ``requirements`` are sorted by key, with those of one key in the order they were given. ``empty`` says that
     there are none: such a selector matches everything.
@@ -96,7 +96,7 @@ class Selector:
         return all(requirement.matches(labels) for requirement in self._other)
 
     def with_requirements(self, requirements: Iterable[Requirement]) -> Selector:
-        """Return the selector with more requirements; one that matches nothing stays so."""
+        """Return the selector with more requirements; one that matches nothing still matches nothing."""
         return self if self.nothing else Selector((*self.requirements, *requirements))
 
     def __eq__(self, other: object) -> bool:
@@ -138,14 +138,14 @@ def compile_label_selector(selector: LabelSelector | None) -> Selector:
 
 
 def selector_from_set(labels: Labels) -> Selector:
-    """Return the selector for these labels, unvalidated (``labels.SelectorFromSet``); {} is everything."""
+    """Return the selector for these labels, unvalidated (``labels.SelectorFromSet``); {} matches everything."""
     return Selector(Requirement(key, EQUALS, (value,)) for key, value in labels.items())
 
 
 def new_requirement(key: str, operator: str, values: tuple[str, ...], path: str = "") -> Requirement:
     """Return a checked requirement (``labels.NewRequirement``).
 
-    ``path`` is that of the expression in its object. Raises SelectorError with all that is wrong.
+    ``path`` is the expression's field path. Raises SelectorError with all validation errors.
     """
     prefix = f"{path}." if path else ""
     problems = []

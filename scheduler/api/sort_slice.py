@@ -96,7 +96,7 @@ class _Work:
             self.sift(start, 0, last)
 
     def sift(self, first: int, root: int, size: int) -> None:
-        """Let an item sink in the heap that begins at `first`."""
+        """Sift an item down in the heap that begins at `first`."""
         keys = self.keys
         while (child := 2 * root + 1) < size:
             if child + 1 < size and keys[first + child] < keys[first + child + 1]:

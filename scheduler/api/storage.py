@@ -118,7 +118,7 @@ class StorageClass(Model, frozen=True, kw_only=True):
 
 
 class VolumeNodeResources(Model, frozen=True, kw_only=True):
-    """storage.k8s.io/v1 VolumeNodeResources: how many volumes of a driver the node takes."""
+    """storage.k8s.io/v1 VolumeNodeResources: the node's volume limit for a driver."""
 
     count: Int32 | None = None
 

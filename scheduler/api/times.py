@@ -22,7 +22,7 @@ _ERA_SECONDS: Final = 146_097 * 86_400
 
 @lru_cache(maxsize=8_192)
 def parse_time(text: str) -> float:
-    """Return a time in seconds since 1970 in UTC, the float that is nearest to the exact value.
+    """Return an RFC 3339 time as Unix seconds, rounded to the nearest float.
 
     Raises ValueError if the text is not an RFC 3339 time.
     """
@@ -47,7 +47,7 @@ def parse_time(text: str) -> float:
 
 
 def format_time(seconds: float) -> str:
-    """Return the RFC 3339 text, in UTC to the microsecond, of a time in seconds since 1970."""
+    """Format Unix seconds as RFC 3339, in UTC with microsecond precision."""
     whole, micros = divmod(round(seconds * 1_000_000), 1_000_000)
     eras, whole = divmod(whole, _ERA_SECONDS)
     moment = _EPOCH + timedelta(seconds=whole)

@@ -34,8 +34,8 @@ def tolerates(toleration: Toleration, taint: Taint) -> bool:
     """Return whether a toleration covers a taint.
 
     An empty effect covers all effects, an empty key all keys, and an empty operator is Equal, which compares values as
-    text. Lt and Gt cover a taint whose value is less or greater than their own, where both are integers; what holds
-    without the gate for them is up to ``active_tolerations``.
+    text. Lt and Gt cover a taint whose value is less or greater than their own, where both are integers.
+    ``active_tolerations`` drops them if their feature gate is off.
     """
     if toleration.effect and toleration.effect != taint.effect:
         return False

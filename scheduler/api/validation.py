@@ -24,7 +24,7 @@ _SUBDOMAIN: Final = re.compile(_SUBDOMAIN_FORMAT)
 
 
 def _explained(rule: str, pattern: str, *examples: str) -> str:
-    """Return the text of ``content.RegexError``, with its own way of joining the examples."""
+    """Return the text of ``content.RegexError``, joining the examples as it does."""
     listed = " or ".join(f"'{example}', " for example in examples)
     return f"{rule} (e.g. {listed}regex used for validation is '{pattern}')"
 
@@ -52,7 +52,7 @@ _MAX_SUBDOMAIN: Final = 253
 
 @lru_cache(maxsize=8_192)
 def label_key_problems(key: str) -> tuple[str, ...]:
-    """Return what is wrong with a label key (``content.IsLabelKey``); nothing if it is valid."""
+    """Return the validation errors of a label key (``content.IsLabelKey``), if any."""
     parts = key.split("/")
     if len(parts) > 2:
         return (f"a valid label key {_KEY_MESSAGE} {_PREFIX_HINT}",)
@@ -71,7 +71,7 @@ def label_key_problems(key: str) -> tuple[str, ...]:
 
 @lru_cache(maxsize=8_192)
 def label_value_problems(value: str) -> tuple[str, ...]:
-    """Return what is wrong with a label value (``content.IsLabelValue``); nothing if it is valid."""
+    """Return the validation errors of a label value (``content.IsLabelValue``), if any."""
     problems: list[str] = []
     if _bytes(value) > _MAX_LABEL:
         problems.append(f"must be no more than {_MAX_LABEL} bytes")

@@ -8,7 +8,7 @@ from scheduler.api.meta import LabelSelector, Model, ObjectMeta, ResourceRequire
 
 
 class VolumeMount(Model, frozen=True, kw_only=True):
-    """core/v1 VolumeMount, without its name: each pod's service account token is mounted under another one."""
+    """core/v1 VolumeMount, without its name, because the service account token's mount name differs per pod."""
 
     bind_mount_options: tuple[str, ...] = ()
 

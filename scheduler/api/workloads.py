@@ -1,4 +1,4 @@
-"""Services and the controllers of pods, policies, priority classes and leases."""
+"""The object types for Services, pod controllers, PodDisruptionBudgets, PriorityClasses and Leases."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from scheduler.api.meta import Int32, Int64, LabelSelector, Model, ObjectMeta
 
 
 class ServiceSpec(Model, frozen=True, kw_only=True):
-    """core/v1 ServiceSpec. No selector and an empty one are alike here, and neither selects a pod."""
+    """core/v1 ServiceSpec. An absent or empty selector selects no pod."""
 
     selector: dict[str, str] = field(default_factory=dict)
 
@@ -88,7 +88,7 @@ class PriorityClass(Model, frozen=True, kw_only=True):
 
 
 class LeaseSpec(Model, frozen=True, kw_only=True):
-    """coordination.k8s.io/v1 LeaseSpec. Times are RFC 3339 texts with microseconds."""
+    """coordination.k8s.io/v1 LeaseSpec. Times are RFC 3339 strings with microseconds."""
 
     holder_identity: str | None = None
     lease_duration_seconds: Int64 | None = None

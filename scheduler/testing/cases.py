@@ -71,7 +71,7 @@ class _Read(NamedTuple):
     pod: PodInfo
     writers: CaseWriters
     percentage: int
-    """percentageOfNodesToScore, where the profile has none of its own."""
+    """The percentageOfNodesToScore for a profile that does not set its own."""
 
 
 class CaseRunner:
@@ -180,7 +180,7 @@ class CaseRunner:
             failure = Failure(outcome.UNSCHEDULABLE, message, plugins)
         except PluginError as exc:
             failure = outcome.error(str(exc))
-        # An attempt that failed came to no decision that could be compared.
+        # A failed attempt has no decision to compare.
         if begun and self._checked is not None and (failure is None or failure.rejected):
             self._checked(profile, pod, begun[0])
             if failure is None:  # also check the faster path without details, which a live scheduler takes
@@ -227,7 +227,7 @@ def _sampled(read: _Read) -> list[dict[str, int]]:
 
 
 def _change(place: str, value: Any, profile: Profile) -> tuple[Any, Any]:
-    """Return an event's object before and after, either of them None."""
+    """Return an event's object before and after; either may be None."""
     if not isinstance(value, dict):
         raise CaseError(f"{place}: not an object")
     named = [(f"{place}.{key}", value.get(key)) for key in ("old", "new")]

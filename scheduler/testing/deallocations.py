@@ -1,4 +1,4 @@
-"""Reports the claims whose allocation PostFilter gave up."""
+"""Reports the claims that PostFilter deallocated."""
 
 from __future__ import annotations
 

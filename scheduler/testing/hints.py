@@ -82,4 +82,4 @@ def _events(pod: PodInfo, old: Any, new: Any) -> list[ClusterEvent]:
 
 
 def _unobserved(_plugin: str, _event: str, _answer: str, _seconds: float) -> None:
-    """No metric counts the hints of a case."""
+    """Do nothing: a case's hints are not recorded in metrics."""
