@@ -1,6 +1,7 @@
 """Replays the Dockerfile without Docker, each stage in a bubblewrap sandbox with a root directory of its own.
 
 The base image is approximated by the host's /usr and conda-forge's build of the Python version that FROM names.
+``compiled_at_start`` checks an image's bytecode, here and in ``e2e.node``.
 """
 
 from __future__ import annotations
@@ -21,6 +22,27 @@ if TYPE_CHECKING:
     from pathlib import Path
 
 _SYSTEM = ("/usr", "/bin", "/lib", "/lib64")
+_NOT_IN_BASE_IMAGE = ("__pycache__", "*.a", "conda-meta", "man", "terminfo")
+TRACE_IMPORTS = {"PYTHONVERBOSE": "1"}
+"""The environment that makes Python log where each module's code comes from."""
+
+
+def compiled_at_start(log: str) -> list[str]:
+    """Return the source files that a Python process compiled, given its log under ``TRACE_IMPORTS``.
+
+    Raises ValueError if the log has no trace.
+    """
+    origins = re.findall(r"# code object from '?([^'\n]+)", log)
+    if not origins:
+        raise ValueError("the log does not trace imports")
+    return [origin for origin in origins if not origin.endswith(".pyc")]
+
+
+def copy_python(version: str, root: Path, prefix: str) -> None:
+    """Install conda-forge's Python at ``prefix`` under ``root``, without bytecode, as in the official images."""
+    source, target = tools.binary(f"python-{version}").parents[1], root / prefix.lstrip("/")
+    shutil.copytree(source, target, symlinks=True, ignore=shutil.ignore_patterns(*_NOT_IN_BASE_IMAGE))
+    (target / "bin" / "pip").write_text(f'#!/bin/sh\nexec {prefix}/bin/python -m pip "$@"\n')
 
 
 class Stage:
@@ -29,11 +51,11 @@ class Stage:
     def __init__(self, root: Path, python_version: str) -> None:
         self.root = root
         self.python_version = python_version
-        self.env = {"PATH": "/base/bin:/python/bin:/usr/bin:/bin"}
+        self.env = {"PATH": "/python/bin:/usr/bin:/bin"}
         self.workdir = "/"
         self.user = "0:0"
         self.entrypoint: list[str] = []
-        self._python = tools.binary(f"python-{python_version}").parents[1]
+        copy_python(python_version, root, "/python")
         for directory in ("/tmp", "/etc"):  # bubblewrap would create them with mode 0700
             self.path(directory).mkdir(parents=True)
 
@@ -43,8 +65,6 @@ class Stage:
 
     def run(self, script: str) -> None:
         """Execute a RUN instruction, with the host's network and pip settings. Raises CalledProcessError."""
-        if not self.path("/base").exists():
-            script = f"python -m venv /base && {script}"  # takes what pip would install into the cached Python
         pip_settings = [os.path.expanduser(path) for path in ("~/.pip", "~/.config/pip")]
         sandbox = self._sandbox("/etc", "/run/systemd/resolve", *pip_settings)
         env = {name: value for name, value in os.environ.items() if name not in ("TMPDIR", "PYTHONPATH")}
@@ -70,7 +90,7 @@ class Stage:
         command = [str(tools.binary("bwrap")), "--die-with-parent", "--bind", str(self.root), "/"]
         for path in (*_SYSTEM, *host_paths):
             command += ["--ro-bind-try", path, path]
-        command += ["--ro-bind", str(self._python), "/python", "--dev", "/dev", "--bind", "/proc", "/proc"]
+        command += ["--dev", "/dev", "--bind", "/proc", "/proc"]
         return [*command, "--chdir", self.workdir]
 
 
@@ -131,6 +151,8 @@ def _copy(stage: Stage, text: str, context: Path) -> None:
         origin, ignored = context, [rule.removeprefix("**/") for rule in rules if rule.startswith("**/")]
     for source in (origin / name.lstrip("/") for name in sources):
         if source.is_dir():
-            shutil.copytree(source, stage.path(target), symlinks=True, ignore=shutil.ignore_patterns(*ignored))
+            ignore = shutil.ignore_patterns(*ignored)
+            # shutil.copy drops the files' times, which not every builder keeps.
+            shutil.copytree(source, stage.path(target), symlinks=True, ignore=ignore, copy_function=shutil.copy)
         else:
             shutil.copy(source, stage.path(target))

@@ -15,6 +15,9 @@ from e2e.toolcache import ToolError, cache_root, exclusive, report
 
 OLDER_KUBERNETES = {"1.31": "1.31.4", "1.32": "1.32.3", "1.33": "1.33.4", "1.34": "1.34.3"}
 """The patch release that is tested for each older minor version."""
+_DOCKERFILE = Path(__file__).resolve().parents[1] / "Dockerfile"
+IMAGE_PYTHON: str = re.findall(r"^ARG PYTHON_VERSION=(\S+)", _DOCKERFILE.read_text(), re.MULTILINE)[0]
+"""The Python version of Berth's image."""
 
 
 @dataclass(frozen=True)
@@ -116,7 +119,8 @@ PACKAGED: dict[str, PackagedProgram] = {
     "prometheus": DebianProgram("prometheus", "prometheus"),
     "actionlint": CondaProgram("actionlint", "actionlint", "1.7.12"),
     "bwrap": DebianProgram("bwrap", "bubblewrap"),
-    "python-3.13": CondaProgram("python", "python", "3.13"),
+    f"python-{IMAGE_PYTHON}": CondaProgram("python", "python", IMAGE_PYTHON),
+    "kubelet-1.34": CondaProgram("kubelet", "kubernetes-node", OLDER_KUBERNETES["1.34"], on_demand=True),
     "etcd-3.4": CondaProgram("etcd", "etcd", "3.4.16"),
     **{
         f"{program}-{minor}": CondaProgram(program, "kubernetes-server", release, on_demand=minor != "1.31")
