@@ -79,7 +79,7 @@ def test_all_plugins_include_those_in_tree():
 
 def test_gates_that_berth_does_not_have_are_refused():
     with pytest.raises(
-        FeatureGateError, match="not supported by Berth: DRAListTypeAttributes=true; `berth config features`"
+        FeatureGateError, match="not supported by Berth: DRAListTypeAttributes=true; see `berth config features`"
     ):
         supported_gates(["DRAListTypeAttributes=true"])
 
