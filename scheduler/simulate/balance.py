@@ -19,17 +19,18 @@ _RESOURCES: Final = {"cpu": CPU, "memory": MEMORY}
 
 
 class Share(msgspec.Struct, frozen=True):
-    """A node, and how much of what it has is requested (1 is all of it)."""
+    """A node and the requested fraction of its allocatable amount, where 1 is all of it."""
 
     node: str
     share: float
 
 
 class ResourceBalance(msgspec.Struct, frozen=True, rename="camel"):
-    """One resource over all nodes that have any of it.
+    """The use of one resource across the nodes that have it.
 
-    `requested` and `allocatable` are sums (milli-CPU, bytes); `of_nodes_in_use` is the share requested of the nodes in
-    use, `deviation` the standard deviation of the nodes' shares, `most_loaded` the fullest nodes.
+    `requested` and `allocatable` are sums, in milli-CPU or bytes. `of_nodes_in_use` is the requested fraction on the
+    nodes in use, `deviation` is the standard deviation of the nodes' fractions, and `most_loaded` lists the fullest
+    nodes.
     """
 
     requested: int
@@ -41,7 +42,7 @@ class ResourceBalance(msgspec.Struct, frozen=True, rename="camel"):
 
 
 class Balance(msgspec.Struct, frozen=True, rename="camel"):
-    """All nodes. Those in use have a pod other than daemon and static ones."""
+    """The resource use of all nodes. A node is in use if it runs a pod other than a DaemonSet or static pod."""
 
     nodes: int
     in_use: int
@@ -50,7 +51,7 @@ class Balance(msgspec.Struct, frozen=True, rename="camel"):
 
 
 def balance(simulation: Simulation, *, most: int = 3) -> Balance:
-    """The cluster as it is now."""
+    """Measure the cluster's current CPU and memory use, and list the `most` fullest nodes for each."""
     table = simulation.scheduler.state.nodes
     live = np.flatnonzero(table.live[: table.size])
     used = np.zeros(table.size, np.bool_)
@@ -62,17 +63,17 @@ def balance(simulation: Simulation, *, most: int = 3) -> Balance:
     resources = {}
     for name, index in _RESOURCES.items():
         rows = live[table.allocatable[index, live] > 0]
-        has, asked = table.allocatable[index, rows], table.requested[index, rows]
-        shares = asked / has
+        allocatable, requested = table.allocatable[index, rows], table.requested[index, rows]
+        shares = requested / allocatable
         busy = used[rows]
-        first = np.argsort(-shares, kind="stable")[:most].tolist()
+        fullest = np.argsort(-shares, kind="stable")[:most].tolist()
         resources[name] = ResourceBalance(
-            requested=int(asked.sum()),
-            allocatable=int(has.sum()),
-            share=_share(int(asked.sum()), int(has.sum())),
-            of_nodes_in_use=_share(int(asked[busy].sum()), int(has[busy].sum())),
+            requested=int(requested.sum()),
+            allocatable=int(allocatable.sum()),
+            share=_share(int(requested.sum()), int(allocatable.sum())),
+            of_nodes_in_use=_share(int(requested[busy].sum()), int(allocatable[busy].sum())),
             deviation=round(float(shares.std()), 4) if len(rows) else 0.0,
-            most_loaded=tuple(Share(table.name(int(rows[i])), round(float(shares[i]), 4)) for i in first),
+            most_loaded=tuple(Share(table.name(int(rows[i])), round(float(shares[i]), 4)) for i in fullest),
         )
     return Balance(nodes=len(live), in_use=in_use, empty=len(live) - in_use, resources=resources)
 

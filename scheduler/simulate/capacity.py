@@ -39,7 +39,7 @@ if TYPE_CHECKING:
 
     Int64s = npt.NDArray[np.int64]
 
-_BY_NODE: Final = frozenset(
+_NODE_LOCAL_FILTERS: Final = frozenset(
     {
         names.NODE_NAME,
         names.NODE_UNSCHEDULABLE,
@@ -49,12 +49,12 @@ _BY_NODE: Final = frozenset(
         names.NODE_DECLARED_FEATURES,
     }
 )
-"""Filters that look at nothing but the node, and of what changes with a copy at nothing but what it requests."""
+"""Filters that read only the node, and whose result a placed copy changes only through its resource requests."""
 _PODS: Final = "pods"
 DEVICES: Final = "devices"
 """The resource that stands for the devices of a copy's own claims."""
-_EVERY: Final = 50
-_WHICH: Final = 5
+_PROGRESS_INTERVAL: Final = 50
+_MAX_NAMED_NODES: Final = 5
 
 
 class Reason(msgspec.Struct, frozen=True):
@@ -67,10 +67,10 @@ class Reason(msgspec.Struct, frozen=True):
 
 
 class Room(msgspec.Struct, frozen=True, rename="camel"):
-    """One resource on the nodes that a copy fitted on at first (milli-CPU, bytes, counts).
+    """One resource on the nodes that were feasible for the first copy, in milli-CPU, bytes or counts.
 
-    `enough_for` is how many copies would fit if it were the only one, `short_on` how many of these nodes have too
-    little of it left for one more.
+    `enough_for` is the number of copies that would fit if no other resource limited them. `short_on` is the number of
+    these nodes with too little left for another copy.
     """
 
     resource: str
@@ -82,10 +82,10 @@ class Room(msgspec.Struct, frozen=True, rename="camel"):
 
 
 class Filling(msgspec.Struct, frozen=True, omit_defaults=True, rename="camel"):
-    """How many copies fit. `ended` is False if there may be more, as a limit was reached.
+    """The number of copies that fit. `ended` is False if a limit stopped the run, so more may fit.
 
-    `binds` is the resource that most of the nodes have too little of in the end, "" if it is none; `message` is what
-    the next copy's event would say. `rejected` means that admission, such as a quota, did not allow that copy.
+    `binds` is the resource that runs short on the most nodes, or "" if there is none. `message` is the event message of
+    the next copy. `rejected` means that admission, such as a quota, rejected that copy.
     """
 
     pod: str
@@ -101,8 +101,8 @@ class Filling(msgspec.Struct, frozen=True, omit_defaults=True, rename="camel"):
     rejected: bool = False
 
 
-class _Columns:
-    """What one copy takes, and what the nodes have left of it."""
+class _FreeResources:
+    """The requests of one copy, and the free resources of the given node rows."""
 
     def __init__(self, simulation: Simulation, requests: Mapping[str, int], rows: npt.NDArray[np.intp]) -> None:
         self._table = simulation.scheduler.state.nodes
@@ -115,7 +115,7 @@ class _Columns:
         self.amounts[_PODS] = 1
 
     def free(self) -> dict[str, Int64s]:
-        """By resource, what each of the rows has left."""
+        """Return the free amount on each row, by resource."""
         table, rows = self._table, self.rows
         found = {_PODS: table.allowed_pods[rows] - table.pod_count[rows]}
         for name in self.amounts:
@@ -125,7 +125,7 @@ class _Columns:
         return found
 
     def copies(self) -> Int64s:
-        """How many copies each of the rows has room for."""
+        """Return the number of copies that fit on each row."""
         free = self.free()
         counts = [np.maximum(free[name], 0) // amount for name, amount in self.amounts.items()]
         fewest: Int64s = np.minimum.reduce(counts)
@@ -153,14 +153,14 @@ async def fill(
     first = next(created)
     if not isinstance(first, Rejection) and (problem := missing_claim(simulation.cluster, first)):
         raise ValueError(": ".join(problem))
-    like, probe = (pod, None) if isinstance(first, Rejection) else (first, _probe(simulation, first))
-    columns = _columns(simulation, like, probe)
+    sample, probe = (pod, None) if isinstance(first, Rejection) else (first, _probe(simulation, first))
+    columns = _columns(simulation, sample, probe)
     before, stock = columns.free(), DeviceStock(simulation.cluster)
     where: Counter[str] = Counter()
-    has_quota = any(namespace == like.metadata.namespace for namespace, _ in world.of(ResourceQuota))
-    decided_by_room = probe is not None and not has_quota and _decided_by_room(simulation, like, probe)
-    if decided_by_room and (limit is None or columns.copies().sum() <= limit):
-        _place_all(simulation, like, columns, where, progress)
+    has_quota = any(namespace == sample.metadata.namespace for namespace, _ in world.of(ResourceQuota))
+    can_count = probe is not None and not has_quota and _depends_only_on_resources(simulation, sample, probe)
+    if can_count and (limit is None or columns.copies().sum() <= limit):
+        _place_all(simulation, sample, columns, where, progress)
     copies = where.total()
     last: Decision | None = None
     ended, rejection = False, ""
@@ -174,11 +174,11 @@ async def fill(
             break
         where[attempt.node] += 1
         copies += 1
-        if copies % _EVERY == 0:
+        if copies % _PROGRESS_INTERVAL == 0:
             progress("filling", copies, limit)
     world.findings += [each for each in simulation.devices.findings() if each not in simulation.findings]
     room = _room(columns, before)
-    placed = simulation.cluster.get(PODS, *key_of(like)) if copies else None
+    placed = simulation.cluster.get(PODS, *key_of(sample)) if copies else None
     if placed is not None and (claims := own_claims(simulation.cluster, placed)):
         room.append(_device_room(simulation, columns, stock, claims, where, last))
     shortest = max(room, key=lambda each: each.short_on)
@@ -197,10 +197,10 @@ async def fill(
     )
 
 
-def _probe(simulation: Simulation, like: Pod) -> Decision | None:
-    """What would be decided on a copy, all nodes looked at; None if that fails for another reason than room."""
+def _probe(simulation: Simulation, pod: Pod) -> Decision | None:
+    """Evaluate a copy on all nodes. Return None if it has no profile or the attempt ends without a decision."""
     scheduler = simulation.scheduler
-    info = scheduler.state.info(simulation.adopted(like))
+    info = scheduler.state.info(simulation.adopted(pod))
     profile = scheduler.profiles.get(info.scheduler_name)
     seen: list[Decision] = []
     if profile is None:
@@ -210,28 +210,30 @@ def _probe(simulation: Simulation, like: Pod) -> Decision | None:
     return seen[0] if seen else None
 
 
-def _columns(simulation: Simulation, like: Pod, probe: Decision | None) -> _Columns:
-    info = simulation.scheduler.state.info(like)
+def _columns(simulation: Simulation, pod: Pod, probe: Decision | None) -> _FreeResources:
+    info = simulation.scheduler.state.info(pod)
     rows = np.sort(probe.feasible) if probe is not None else np.empty(0, np.intp)
-    return _Columns(simulation, info.usage.requests, rows)
+    return _FreeResources(simulation, info.usage.requests, rows)
 
 
-def _decided_by_room(simulation: Simulation, like: Pod, probe: Decision) -> bool:
-    """Whether the copies that a node takes depend on its room alone: no copy changes what is said of another node."""
+def _depends_only_on_resources(simulation: Simulation, pod: Pod, probe: Decision) -> bool:
+    """Return whether free resources alone limit a node's copies, so that a copy never affects another node."""
     scheduler = simulation.scheduler
     profile = scheduler.profiles[probe.cycle.pod.scheduler_name]
-    spec = like.spec
+    spec = pod.spec
     if not probe.filtered or scheduler.state.nominations or profile.permit or profile.extenders:
         return False
     if spec.scheduling_gates or spec.volumes or spec.resource_claims or spec.scheduling_group:
         return False
-    return {plugin.name for plugin in probe.cycle.filters} <= _BY_NODE
+    return {plugin.name for plugin in probe.cycle.filters} <= _NODE_LOCAL_FILTERS
 
 
-def _place_all(simulation: Simulation, like: Pod, columns: _Columns, where: Counter[str], progress: Progress) -> None:
-    """As many copies on each node as it has room for."""
+def _place_all(
+    simulation: Simulation, pod: Pod, columns: _FreeResources, where: Counter[str], progress: Progress
+) -> None:
+    """Put as many copies on each node as fit, directly into the scheduler's cache."""
     state = simulation.scheduler.state
-    info = state.info(simulation.adopted(like))
+    info = state.info(simulation.adopted(pod))
     counts = columns.copies()
     total, done = int(counts.sum()), 0
     for row, count in zip(columns.rows.tolist(), counts.tolist(), strict=True):
@@ -246,7 +248,7 @@ def _place_all(simulation: Simulation, like: Pod, columns: _Columns, where: Coun
             progress("filling", done, total)
 
 
-def _room(columns: _Columns, before: Mapping[str, Int64s]) -> list[Room]:
+def _room(columns: _FreeResources, before: Mapping[str, Int64s]) -> list[Room]:
     after = columns.free()
     return [
         Room(
@@ -263,25 +265,25 @@ def _room(columns: _Columns, before: Mapping[str, Int64s]) -> list[Room]:
 
 def _device_room(
     simulation: Simulation,
-    columns: _Columns,
+    columns: _FreeResources,
     stock: DeviceStock,
     claims: Sequence[ResourceClaim],
     where: Counter[str],
     last: Decision | None,
 ) -> Room:
-    """Return the room in devices that the first copy's `claims` select. `stock` is from before the copies."""
+    """Count the devices that the first copy's `claims` select. `stock` is from before the copies were placed."""
     devices = [device for claim in claims for device in held_devices(claim)]
-    name, each = simulation.scheduler.state.nodes.name, len(devices)
+    name, per_copy = simulation.scheduler.state.nodes.name, len(devices)
     nodes = set(map(name, columns.rows.tolist()))
     before, after = stock.by_node(claims, nodes), DeviceStock(simulation.cluster).by_node(claims, nodes)
-    short = {node for node in nodes if before[node] + before[""] >= each > after[node] + after[""]}
+    short = {node for node in nodes if before[node] + before[""] >= per_copy > after[node] + after[""]}
     for status, rows in last.rejections.groups() if last is not None else ():
         if status.plugin == names.DYNAMIC_RESOURCES:
             short |= nodes.intersection(map(name, rows.tolist()))
-    enough_for = before.total() // each if before[""] else sum(count // each for count in before.values())
+    enough_for = before.total() // per_copy if before[""] else sum(count // per_copy for count in before.values())
     if any(device.share_id is not None for device in devices):  # a shared device serves an unknown number of copies
         enough_for = max(enough_for, where.total())
-    return Room(DEVICES, each, before.total(), after.total(), enough_for, len(short))
+    return Room(DEVICES, per_copy, before.total(), after.total(), enough_for, len(short))
 
 
 def _reasons(rejections: Rejections) -> list[Reason]:
@@ -290,7 +292,12 @@ def _reasons(rejections: Rejections) -> list[Reason]:
         groups.append((rejections.absent, np.flatnonzero(rejections.live & ~rejections.evaluated)))
     node = rejections.cycle.state.nodes.name
     found = [
-        Reason(len(rows), status.plugin, tuple(status.reasons), tuple(node(row) for row in rows[:_WHICH].tolist()))
+        Reason(
+            len(rows),
+            status.plugin,
+            tuple(status.reasons),
+            tuple(node(row) for row in rows[:_MAX_NAMED_NODES].tolist()),
+        )
         for status, rows in groups
         if len(rows)
     ]

@@ -25,17 +25,17 @@ if TYPE_CHECKING:
     from scheduler.simulate.simulation import Simulation
 
 Make = Callable[["DecisionHook | None"], "Simulation"]
-"""Makes the simulation of one side; the hook, if there is one, sees each attempt with every plugin's scores."""
+"""Builds the simulation of one side. The hook, if given, receives each attempt with every plugin's scores."""
 Told = Callable[[str, int, int], None]
-"""(which side, pods decided, of how many)."""
+"""A progress callback, called with the side's name, the number of decided pods and the total."""
 
-NOT_LOOKED_AT = "not evaluated, as enough nodes were found before (percentageOfNodesToScore)"
+NOT_LOOKED_AT = "not evaluated, because enough feasible nodes were already found (percentageOfNodesToScore)"
 NOT_THERE = "there is no such node"
 RUNNING = "Running"
 
 
 class Side(msgspec.Struct, frozen=True, omit_defaults=True):
-    """One of the two: what it is called, how many pods came out how, and how the cluster lies then."""
+    """One side of a comparison: its name, the number of pods with each outcome, and the resulting balance."""
 
     name: str
     scheduled: int
@@ -47,7 +47,7 @@ class Side(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Place(msgspec.Struct, frozen=True):
-    """What became of a pod on one side."""
+    """A pod's outcome on one side."""
 
     node: str | None
     status: str
@@ -62,7 +62,7 @@ class Verdicts(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Moved(msgspec.Struct, frozen=True):
-    """A pod that comes out differently. A pod that only one side has is not among the other's (None)."""
+    """A pod whose outcome differs between the sides. `a` or `b` is None if that side does not have the pod."""
 
     pod: str
     a: Place | None
@@ -72,7 +72,7 @@ class Moved(msgspec.Struct, frozen=True):
 
 
 class Comparison(msgspec.Struct, frozen=True):
-    """Both sides, the pods that come out differently, and how many come out alike."""
+    """Both sides, the pods whose outcomes differ, and the number of pods with the same outcome."""
 
     a: Side
     b: Side
@@ -80,16 +80,16 @@ class Comparison(msgspec.Struct, frozen=True):
     alike: int
 
 
-class _Watch:
-    """Notes what is said of some nodes: for each pod those that it got on either side."""
+class _VerdictRecorder:
+    """A decision hook that records, for each pod whose node differs from the other side's, the verdicts on both."""
 
-    def __init__(self, elsewhere: Mapping[str, str | None]) -> None:
+    def __init__(self, other_side: Mapping[str, str | None]) -> None:
         self.verdicts: dict[str, Verdicts] = {}
-        self._elsewhere = elsewhere
+        self._other_side = other_side
 
     def __call__(self, entry: QueuedPod, decision: Decision | None, _failure: Failure | None, node: str) -> None:
-        """An attempt came to an end."""
-        other = self._elsewhere.get(entry.pod.key)
+        """Record a finished attempt, or drop the pod's verdicts if both sides now agree."""
+        other = self._other_side.get(entry.pod.key)
         names = [name for name in dict.fromkeys((node, other)) if name]
         if decision is not None and other != (node or None):
             self.verdicts[entry.pod.key] = _verdicts(decision, names)
@@ -113,8 +113,8 @@ async def compare(
     places = [_places(before, first)]
     finished(0, first, before)
     del first
-    watch = _Watch({decision.pod: decision.node for decision in before})
-    second = make[1](watch)
+    verdicts_b = _VerdictRecorder({decision.pod: decision.node for decision in before})
+    second = make[1](verdicts_b)
     after = await second.run(lambda done, total: told(names[1], done, total))
     b = _side(names[1], after, second)
     places.append(_places(after, second))
@@ -123,10 +123,12 @@ async def compare(
     decided = [decision.pod for decision in (*before, *after)]
     pods = list(dict.fromkeys([*decided, *_evictions(a.volcano), *_evictions(b.volcano)]))
     moved = [pod for pod in pods if _differ(places[0].get(pod), places[1].get(pod))]
-    reasons = _Watch({pod: place.node if (place := places[1].get(pod)) is not None else None for pod in moved})
+    verdicts_a = _VerdictRecorder(
+        {pod: place.node if (place := places[1].get(pod)) is not None else None for pod in moved}
+    )
     if moved:
-        await make[0](reasons).run(lambda done, total: told(f"{names[0]}, for its reasons", done, total))
-    none = Verdicts()
+        await make[0](verdicts_a).run(lambda done, total: told(f"{names[0]}, again to record reasons", done, total))
+    empty = Verdicts()
     return Comparison(
         a,
         b,
@@ -135,8 +137,8 @@ async def compare(
                 pod,
                 places[0].get(pod),
                 places[1].get(pod),
-                reasons.verdicts.get(pod, none),
-                watch.verdicts.get(pod, none),
+                verdicts_a.verdicts.get(pod, empty),
+                verdicts_b.verdicts.get(pod, empty),
             )
             for pod in moved
         ),
@@ -151,7 +153,7 @@ def _differ(a: Place | None, b: Place | None) -> bool:
 
 
 def _places(decisions: Sequence[PodDecision], simulation: Simulation) -> dict[str, Place]:
-    """What became of each pod; those that nothing was decided on are where they were."""
+    """Return each pod's outcome. A bound pod without a decision is reported as running on its node."""
     places = {
         f"{pod.metadata.namespace}/{pod.metadata.name}": Place(pod.spec.node_name, RUNNING, "")
         for pod in simulation.cluster.list(PODS)
@@ -188,17 +190,17 @@ def _verdicts(decision: Decision, names: Sequence[str]) -> Verdicts:
         row = known.get(name)
         if row is None:
             rejected[name] = NodeRejection("", "", (NOT_THERE,))
-        elif len(place := np.flatnonzero(decision.feasible == row)):
-            points[name] = _points(decision, int(place[0]))
+        elif len(position := np.flatnonzero(decision.feasible == row)):
+            points[name] = _points(decision, int(position[0]))
         else:
             rejected[name] = _rejection(decision, row)
     return Verdicts(points, rejected)
 
 
-def _points(decision: Decision, place: int) -> NodeScore:
-    plugins = {scores.name: int(scores.weighted[place]) for scores in decision.scores}
-    raw = {scores.name: int(scores.raw[place]) for scores in decision.scores}
-    total = int(decision.totals[place]) if decision.totals is not None else sum(plugins.values())
+def _points(decision: Decision, position: int) -> NodeScore:
+    plugins = {scores.name: int(scores.weighted[position]) for scores in decision.scores}
+    raw = {scores.name: int(scores.raw[position]) for scores in decision.scores}
+    total = int(decision.totals[position]) if decision.totals is not None else sum(plugins.values())
     return NodeScore(total, plugins, raw)
 
 

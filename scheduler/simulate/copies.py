@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
 
 def create_copies(world: World, pod: Pod, workload: Workload | None) -> Iterator[Pod | Rejection]:
-    """Create and yield, without end, further replicas of `workload`, or else copies of `pod`. They do not preempt.
+    """Create and yield an endless series of replicas of `workload`, or else copies of `pod`. They do not preempt.
 
     A copy counts as rejected if one of its claims is. Raises AdmissionError, and ValueError for a missing template.
     """

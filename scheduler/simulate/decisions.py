@@ -31,10 +31,10 @@ EVICTED: Final = "Evicted"
 
 
 class PodDecision(msgspec.Struct, frozen=True, kw_only=True):
-    """What became of one pod ("namespace/name"). `record` has the details, where they were asked for.
+    """The outcome for one pod ("namespace/name"). `record` has the details, if they were requested.
 
-    `victims` are the pods that were evicted for it in any of its attempts, `nominated_node` where that made room.
-    `why_not`: what would help a pod without a node, where that was worked out.
+    `victims` are the pods that any of its attempts preempted, and `nominated_node` is its nominated node, if any.
+    `why_not` has the suggestions for a pending pod, if they were computed.
     """
 
     pod: str
@@ -48,10 +48,10 @@ class PodDecision(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Decisions:
-    """The last decision on each pod, by namespace and name, in the order in which they fell.
+    """The latest decision on each pod, by namespace and name, in decision order.
 
-    `add` is a scheduler's decision hook. `details` keeps each node's verdict and each plugin's score, for which the
-    scheduler must keep them as well.
+    Pass `add` as a scheduler's decision hook. `details` keeps each node's verdict and each plugin's score, and requires
+    a scheduler that keeps them too.
     """
 
     def __init__(self, *, details: bool) -> None:
@@ -61,12 +61,12 @@ class Decisions:
         self._known = KnownScores()
 
     def add(self, entry: QueuedPod, decision: Decision | None, failure: Failure | None, node: str) -> None:
-        """An attempt came to an end."""
+        """Record a finished attempt."""
         self.attempts += 1
-        # A pod that is tried again gets its new place in the order.
+        # A retried pod moves to the end of the order.
         before = self.last.pop(entry.name, None)
-        made_room = decision.cycle.post_filter if decision is not None else None
-        evicted = made_room.result.victims if made_room is not None and made_room.result is not None else ()
+        post_filter = decision.cycle.post_filter if decision is not None else None
+        evicted = post_filter.result.victims if post_filter is not None and post_filter.result is not None else ()
         victims = before.victims if before is not None else ()
         victims += tuple(pod.key for pod in evicted if pod.key not in victims)
         nominated = failure.nominated_node if failure is not None else None
@@ -122,7 +122,7 @@ def unlogged() -> Iterator[None]:
 
 
 def gated_pods(queue: SchedulingQueue, *, leaving_out: Container[tuple[str, str]] = ()) -> list[PodDecision]:
-    """The pods that PreEnqueue plugins hold back, for which there was no attempt, by name."""
+    """Return a decision for each pod that a PreEnqueue plugin gates, sorted by name. These pods had no attempt."""
     held = [entry for entry in queue.pending()["gated"] if entry.name not in leaving_out]
     return [_gated(entry) for entry in sorted(held, key=lambda entry: entry.name)]
 

@@ -35,36 +35,36 @@ if TYPE_CHECKING:
     from scheduler.cycle.scheduler import Scheduler
     from scheduler.framework.handle import Factory
 
-_LOOK: Final = 0.01
-_LONGEST: Final = 1.5
+_POLL_SECONDS: Final = 0.01
+_TIMEOUT_SECONDS: Final = 1.5
 
 
 class DemoReport(msgspec.Struct, frozen=True):
-    """How it came out: decisions in the order in which they fell, and the seconds that it took."""
+    """The result of a demo: the decisions in the order they were made, and the elapsed seconds."""
 
     decisions: Sequence[PodDecision]
     gated: Sequence[PodDecision]
     seconds: float
 
     def with_status(self, status: str) -> list[PodDecision]:
-        """The decisions that came out like that."""
+        """Return the decisions with this status."""
         return [decision for decision in self.decisions if decision.status == status]
 
     @property
     def left(self) -> int:
-        """How many pods have no node."""
+        """The number of pods without a node."""
         return len(self.gated) + sum(1 for decision in self.decisions if decision.node is None)
 
     @property
     def clearest(self) -> PodDecision | None:
-        """The scheduled pod whose node is farthest ahead of the runner-up; None if no pod had a choice."""
+        """The scheduled pod whose node has the largest lead over the runner-up, or None if no pod was scheduled."""
         leads = {decision.pod: _lead(decision) for decision in self.with_status(SCHEDULED)}
         return max(self.with_status(SCHEDULED), key=lambda decision: leads[decision.pod], default=None)
 
     @property
     def pending(self) -> PodDecision | None:
-        """The pod that stays pending for the most different reasons; None if none does."""
-        return max(self.with_status(UNSCHEDULABLE), key=_reasons, default=None)
+        """The unschedulable pod with the most distinct rejection reasons, or None if there is none."""
+        return max(self.with_status(UNSCHEDULABLE), key=_reason_count, default=None)
 
 
 class Demo:
@@ -106,7 +106,7 @@ class Demo:
 
     @property
     def summary(self) -> str:
-        """What the cluster consists of, in words."""
+        """A one-line description of the cluster's nodes, zones and pods."""
         nodes = self.cluster.list(NODES)
         zones = len({node.metadata.labels.get(ZONE_LABEL, "") for node in nodes} - {""})
         pods = self.cluster.list(PODS)
@@ -116,7 +116,7 @@ class Demo:
         return ", ".join(parts)
 
     def findings(self) -> list[Finding]:
-        """Return what the run did not create or simulate."""
+        """Return the findings about objects that the run did not create or simulate."""
         message = "the demo does not roll out changes; use berth simulate"
         subjects = (f"{one.kind} {one.namespace}/{one.name}" for one in self._world.rollouts.values())
         rollouts = (Finding(FindingKind.NOT_SIMULATED, subject, message) for subject in subjects)
@@ -131,7 +131,7 @@ class Demo:
         return [*self._world.findings, *self._held.findings(), *rollouts, *skipped, *devices]
 
     async def run(self) -> DemoReport:
-        """Schedule until nothing moves any more."""
+        """Run the scheduler until it is idle or the demo times out, and return the report."""
         self.cluster.informer(PODS).add_handler(self._changed)
         self.cluster.informer(PODS).add_handler(self._held.pod_changed)
         self.cluster.sync()
@@ -139,7 +139,7 @@ class Demo:
         loop = asyncio.create_task(self._scheduler.run())
         try:
             with unlogged():
-                await self._quiet(start + _LONGEST)
+                await self._wait_until_idle(start + _TIMEOUT_SECONDS)
         finally:
             self._scheduler.stop()
             await loop
@@ -157,12 +157,12 @@ class Demo:
             if decision is not None:
                 self._bound(decision)
 
-    async def _quiet(self, deadline: float) -> None:
-        """Until no pod is ready and none on its way to a node, at two looks in a row."""
-        looks = 0
-        while looks < 2 and time.perf_counter() < deadline:
-            await asyncio.sleep(_LOOK)
-            looks = 0 if self._scheduler.queue.ready or self._scheduler.binding else looks + 1
+    async def _wait_until_idle(self, deadline: float) -> None:
+        """Wait until two consecutive polls find no pod ready or binding, or until the deadline."""
+        idle_polls = 0
+        while idle_polls < 2 and time.perf_counter() < deadline:
+            await asyncio.sleep(_POLL_SECONDS)
+            idle_polls = 0 if self._scheduler.queue.ready or self._scheduler.binding else idle_polls + 1
 
 
 def _lead(decision: PodDecision) -> int:
@@ -170,7 +170,7 @@ def _lead(decision: PodDecision) -> int:
     return -1 if comparison is None else comparison.lead
 
 
-def _reasons(decision: PodDecision) -> int:
+def _reason_count(decision: PodDecision) -> int:
     return len({(rejection.plugin, rejection.reasons) for rejection in decision.record.infeasible.values()})
 
 

@@ -1,4 +1,4 @@
-"""Collects what a simulation left pending or incomplete, and subtracts what was so before the change."""
+"""Collects the failures of a simulation, and subtracts those that existed before the change."""
 
 from __future__ import annotations
 

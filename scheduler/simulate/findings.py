@@ -11,7 +11,7 @@ class FindingKind(StrEnum):
     """The kind of a finding. The values appear in JSON output."""
 
     NOT_SIMULATED = "NotSimulated"
-    """Something that could affect the answer was not read or modelled."""
+    """Something that could affect the result was not read or modelled."""
     NOT_CREATED = "NotCreated"
     """Admission would reject a pod or a claim."""
     STUCK_ROLLOUT = "StuckRollout"
@@ -23,7 +23,7 @@ class FindingKind(StrEnum):
 
 
 class Finding(msgspec.Struct, frozen=True):
-    """A fact that belongs with a simulation's answer.
+    """A fact to report with a simulation's result.
 
     `subject` is an object ("Deployment shop/web"), a file, or "" for the whole input. `message` does not repeat it.
     `pods` is the number of pods affected, or 0 if unknown.

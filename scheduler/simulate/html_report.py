@@ -31,9 +31,9 @@ if TYPE_CHECKING:
     from scheduler.simulate.decisions import PodDecision
     from scheduler.simulate.simulation import Simulation
 
-_SIZE: Final = 24 * 1024 * 1024
-_BEST: Final = 20
-_TURNED_DOWN: Final = "rejected after a node had been picked"
+_MAX_BYTES: Final = 24 * 1024 * 1024
+_TOP_NODES: Final = 20
+_REJECTED_AFTER_SELECTION: Final = "rejected after a node was selected"
 
 _encode = msgspec.json.Encoder().encode
 
@@ -45,17 +45,17 @@ class Report:
     rejections.
     """
 
-    def __init__(self, *, size: int = _SIZE) -> None:
-        self._left = size
+    def __init__(self, *, size: int = _MAX_BYTES) -> None:
+        self._bytes_left = size
         self._answers: dict[str, str] = {}
         self._summaries: list[Summary] = []
 
     def __len__(self) -> int:
-        """How many attempts there were."""
+        """Return the number of attempts."""
         return len(self._summaries)
 
     def add(self, entry: QueuedPod, decision: algorithm.Decision | None, failure: Failure | None, node: str) -> None:
-        """An attempt came to an end. Times are left out, as none passes in a simulation."""
+        """Record a finished attempt. Timestamps are omitted, because simulated time is artificial."""
         summary = Summary(
             id=len(self._summaries) + 1,
             time="",
@@ -68,7 +68,7 @@ class Report:
         )
         view = replace(of_decision(decision, failure, summary), steps=())
         self._summaries.append(view.summary)
-        self._keep(view)
+        self._store(view)
 
     def document(
         self,
@@ -78,20 +78,20 @@ class Report:
         *,
         version: ClusterVersion | None = None,
     ) -> Document:
-        """The document. `decisions` is what became of the pods in the end, `notes` what is to be said above all.
+        """Build the report from the pods' final `decisions`. `notes` are shown at the top.
 
-        `version` is that of the live cluster that was simulated, if any.
+        `version` is the version of the live cluster that was simulated, if any.
         """
         decisions = list(decisions)
-        self._settle(decisions)
+        self._apply_final_results(decisions)
         scheduler, now = simulation.scheduler, time.time()
-        at_a_glance = overview(scheduler, None, leader=True, started=now, now=now)
+        cluster_overview = overview(scheduler, None, leader=True, started=now, now=now)
         if version is not None:
-            at_a_glance = version.added_to(at_a_glance)
+            cluster_overview = version.added_to(cluster_overview)
         counts = Counter(summary.result for summary in self._summaries)
         answers: dict[str, Any] = {
-            "overview": replace(at_a_glance, counts=counts, records=len(self)),
-            "pending": _timeless(pending_view(scheduler, now)),
+            "overview": replace(cluster_overview, counts=counts, records=len(self)),
+            "pending": _without_times(pending_view(scheduler, now)),
             "nodes": nodes_view(scheduler.state, now),
             "decisions": SummaryPage(items=tuple(reversed(self._summaries))),
             **{f"nodes/{name}": node_pods(scheduler.state, name) for name in scheduler.state.nodes.rows},
@@ -104,29 +104,29 @@ class Report:
         title = f"simulation of {_counted(len(decisions), 'pod')}"
         return report(title, self._answers, notes=notes)
 
-    def _keep(self, view: Decision) -> None:
+    def _store(self, view: Decision) -> None:
         path = f"decisions/{view.summary.id}"
         text = packed(_encode(view))
-        if len(text) > self._left:
+        if len(text) > self._bytes_left:
             text = packed(_encode(_shortened(view)))
-        self._left -= len(text)
+        self._bytes_left -= len(text)
         self._answers[path] = text
 
-    def _settle(self, decisions: Iterable[PodDecision]) -> None:
+    def _apply_final_results(self, decisions: Iterable[PodDecision]) -> None:
         """Update the result of a pod that was rejected at Permit, after its node was selected."""
-        ends = {decision.pod: decision for decision in decisions}
-        latest: set[str] = set()
-        for place in reversed(range(len(self._summaries))):
-            summary = self._summaries[place]
-            first, end = summary.pod not in latest, ends[summary.pod]
-            latest.add(summary.pod)
-            if summary.result != SCHEDULED or (first and end.node is not None):
+        final_decisions = {decision.pod: decision for decision in decisions}
+        seen: set[str] = set()
+        for index in reversed(range(len(self._summaries))):
+            summary = self._summaries[index]
+            is_latest, final = summary.pod not in seen, final_decisions[summary.pod]
+            seen.add(summary.pod)
+            if summary.result != SCHEDULED or (is_latest and final.node is not None):
                 continue
-            result, message = (end.status, end.message) if first else (UNSCHEDULABLE, _TURNED_DOWN)
-            self._summaries[place] = replace(summary, result=result, node="", message=message)
+            result, message = (final.status, final.message) if is_latest else (UNSCHEDULABLE, _REJECTED_AFTER_SELECTION)
+            self._summaries[index] = replace(summary, result=result, node="", message=message)
             path = f"decisions/{summary.id}"
             view = msgspec.json.decode(unpacked(self._answers[path]), type=Decision)
-            self._answers[path] = packed(_encode(replace(view, summary=self._summaries[place])))
+            self._answers[path] = packed(_encode(replace(view, summary=self._summaries[index])))
 
     def _pods(self, simulation: Simulation) -> Iterable[PodView]:
         """Build the views of attempted and pending pods. The web UI looks up their decisions separately."""
@@ -162,33 +162,35 @@ def _waits_for(entry: QueuedPod | None) -> tuple[str, ...]:
 def _shortened(view: Decision) -> Decision:
     """Trim the feasible nodes to the best ones, leaving rejected nodes unchanged."""
     feasible = view.feasible
-    if len(feasible.names) <= _BEST:
+    if len(feasible.names) <= _TOP_NODES:
         return view
     columns = tuple(
         replace(
             column,
-            raw=column.raw[:_BEST],
-            normalized=column.normalized[:_BEST],
-            weighted=column.weighted[:_BEST],
+            raw=column.raw[:_TOP_NODES],
+            normalized=column.normalized[:_TOP_NODES],
+            weighted=column.weighted[:_TOP_NODES],
         )
         for column in feasible.columns
     )
-    best = replace(feasible, names=feasible.names[:_BEST], totals=feasible.totals[:_BEST], columns=columns)
-    what = f"the report reached its size limit, so only the best {_BEST} of {len(feasible.names)} nodes are in it"
-    return replace(view, feasible=best, incomplete=what)
+    best = replace(feasible, names=feasible.names[:_TOP_NODES], totals=feasible.totals[:_TOP_NODES], columns=columns)
+    notice = (
+        f"the report reached its size limit, so only the best {_TOP_NODES} of {len(feasible.names)} nodes are in it"
+    )
+    return replace(view, feasible=best, incomplete=notice)
 
 
-def _timeless(pending: Pending) -> Pending:
-    """Without the times, which are made up."""
+def _without_times(pending: Pending) -> Pending:
+    """Return the pending view without its timestamps, which are artificial in a simulation."""
     return replace(pending, groups=tuple(replace(group, oldest="", next_try="") for group in pending.groups))
 
 
 def _evaluation(decision: PodDecision, now: float) -> Evaluation:
-    """Why a pod fits nowhere as things are in the end, and what would help."""
+    """Build the explanation and suggestions for a pod that is unschedulable in the final state."""
     time_ = format_time(now)
     summary = Summary(id=0, time=time_, pod=decision.pod, result=decision.status, message=decision.message)
     return Evaluation(time=time_, decision=Decision(summary=summary), why_not=decision.why_not)
 
 
-def _counted(count: int, what: str) -> str:
-    return f"{count:,} {what}" if count == 1 else f"{count:,} {what}s"
+def _counted(count: int, noun: str) -> str:
+    return f"{count:,} {noun}" if count == 1 else f"{count:,} {noun}s"

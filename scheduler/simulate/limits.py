@@ -5,13 +5,13 @@ from __future__ import annotations
 from typing import Final
 
 MAX_REPLICAS: Final = 200_000
-"""Pods of one workload."""
+"""The maximum number of pods in one workload."""
 MAX_CREATED_PODS: Final = 500_000
-"""Pods that all workloads and changes create together."""
+"""The maximum number of pods that all workloads and changes create together."""
 MAX_ADDED_NODES: Final = 20_000
-"""Nodes that all changes add together."""
+"""The maximum number of nodes that all changes add together."""
 MAX_UNPACKED_BYTES: Final = 1 << 30
-"""The size of an unpacked snapshot."""
+"""The maximum size of an unpacked snapshot."""
 
 
 def over_limit(count: int, limit: int, what: str) -> str:

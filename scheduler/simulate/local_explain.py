@@ -24,9 +24,9 @@ if TYPE_CHECKING:
 
 
 def evaluate_here(objects: Iterable[Model], namespace: str, name: str, *, asked: Sequence[str] = ()) -> PodExplanation:
-    """What the default profile would decide on a pod, whatever scheduler it asks for.
+    """Explain how the default profile would schedule a pod, regardless of its scheduler name.
 
-    A pod that has a node is decided on as if it had none. Raises ManifestError if there is no such pod.
+    A bound pod is evaluated as if it were pending. Raises ManifestError if there is no such pod.
     """
     gates = FeatureGates()
     config = default_config(feature_gates=gates)
@@ -36,12 +36,12 @@ def evaluate_here(objects: Iterable[Model], namespace: str, name: str, *, asked:
     pod = find_pod(scheduler, namespace, name)
     if pod is None:
         raise ManifestError(
-            f"the cluster has no pod {namespace}/{name} that has not ended: set its namespace with -n NAMESPACE"
+            f"the cluster has no pending or running pod {namespace}/{name}: set its namespace with -n NAMESPACE"
         )
     evaluation = Evaluator(scheduler).explain(pod)
     if pod.group:
         note = f"{ALONE}; see the conditions of PodGroup {pod.namespace}/{pod.group}"
         evaluation = replace(evaluation, decision=replace(evaluation.decision, incomplete=note))
-    # What it went through here, on its way in, is nothing that ever happened to it.
+    # The pod's queue history comes from this simulation, not from the real cluster, so drop it.
     view = replace(pod_view(scheduler, None, namespace, name), history=(), added="", queue="")
     return explain(view, time=evaluation.time, evaluation=evaluation, asked=asked, source=SIMULATED)

@@ -20,10 +20,10 @@ if TYPE_CHECKING:
     from scheduler.explain.views import Help, WhyNot
     from scheduler.simulate.decisions import PodDecision
 
-_MOST: Final = 100
-_WORK: Final = 50_000
-"""Kinds of pods times nodes that are explained at most, for there is no end to it otherwise; a few kinds always are."""
-_FEW: Final = 5
+_MAX_EXPLANATIONS: Final = 100
+_WORK_BUDGET: Final = 50_000
+"""The limit on explanations times nodes, which bounds the run time. `_MIN_EXPLANATIONS` are always allowed."""
+_MIN_EXPLANATIONS: Final = 5
 _NAME: Final = re.compile(r"[a-z0-9][a-z0-9.-]*")
 
 
@@ -32,7 +32,7 @@ def with_reasons(scheduler: Scheduler, decisions: Iterable[PodDecision]) -> list
 
     Equivalent pods share one explanation, computed once.
     """
-    most = min(_MOST, max(_FEW, _WORK // max(len(scheduler.state.nodes), 1)))
+    limit = min(_MAX_EXPLANATIONS, max(_MIN_EXPLANATIONS, _WORK_BUDGET // max(len(scheduler.state.nodes), 1)))
     known: dict[Hashable, tuple[str, WhyNot | None]] = {}
     explained = []
     for decision in decisions:
@@ -40,10 +40,10 @@ def with_reasons(scheduler: Scheduler, decisions: Iterable[PodDecision]) -> list
         if pod is None:
             explained.append(decision)
             continue
-        kind = _kind(scheduler, pod)
-        if kind not in known and len(known) < most:
-            known[kind] = pod.name, explain(scheduler.state, scheduler.profiles[pod.scheduler_name], pod)
-        name, answer = known.get(kind, ("", None))
+        key = _equivalence_key(scheduler, pod)
+        if key not in known and len(known) < limit:
+            known[key] = pod.name, explain(scheduler.state, scheduler.profiles[pod.scheduler_name], pod)
+        name, answer = known.get(key, ("", None))
         if answer is not None:
             helps = tuple(_retargeted(one, name, pod) for one in answer.helps)
             rest = answer.sentence.removeprefix(name).replace(f" {pod.namespace}/{name} ", f" {pod.key} ")
@@ -66,7 +66,7 @@ def _retargeted(suggestion: Help, explained: str, pod: PodInfo) -> Help:
     return replace(suggestion, commands=tuple(line.replace(old, new, 1).rstrip() for line in lines))
 
 
-def _kind(scheduler: Scheduler, pod: PodInfo) -> Hashable:
+def _equivalence_key(scheduler: Scheduler, pod: PodInfo) -> Hashable:
     """Return a key shared by pods with the same explanation. A nominated pod has a unique key."""
     nominated = pod.nominated_node_name or scheduler.state.nominations.node_of(pod.uid)
     own = pod.uid if nominated else ""

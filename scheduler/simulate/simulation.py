@@ -40,20 +40,20 @@ if TYPE_CHECKING:
     from scheduler.queue.entry import QueuedPod
     from scheduler.simulate.group_report import GroupReport
 
-_BEGIN: Final = 1_767_225_600.0
+_START_TIME: Final = 1_767_225_600.0
 _TICK: Final = 1e-6
-_PATIENCE: Final = 0.2
-"""Seconds that pods may wait at Permit once nothing is left to schedule: from then on nothing can help them."""
-_TURNS: Final = 10
-_MOST_ATTEMPTS: Final = 20
-"""Attempts for a pod, on average, after which pods that keep waking each other are left as they are."""
+_PERMIT_WAIT_SECONDS: Final = 0.2
+"""How long pods may wait at Permit once nothing is left to schedule. No later attempt could release them."""
+_BINDING_LOOP_TURNS: Final = 10
+_MAX_ATTEMPTS_PER_POD: Final = 20
+"""The average number of attempts per pod after which the run stops, in case pods keep requeueing each other."""
 
 
 class _Clock:
-    """Time that passes by being asked for, so that a simulation comes out the same however long it takes."""
+    """A clock that advances one tick per reading, so that results do not depend on real time."""
 
     def __init__(self) -> None:
-        self.time = _BEGIN
+        self.time = _START_TIME
 
     def __call__(self) -> float:
         self.time += _TICK
@@ -61,7 +61,7 @@ class _Clock:
 
 
 class Attempt(NamedTuple):
-    """The last attempt at a pod: the decision as far as there is one, and the node, "" if it got none."""
+    """A pod's latest attempt: its decision, if there is one, and its node, or "" if it was not placed."""
 
     uid: str
     decision: Decision | None
@@ -141,7 +141,7 @@ class Simulation:
 
     @property
     def foreign(self) -> Counter[str]:
-        """How many pending pods are left alone since they ask for another scheduler, by its name."""
+        """The number of pending pods that are skipped because they name another scheduler, by scheduler name."""
         unfinished = filter(UNFINISHED_PODS.matches, self.cluster.list(PODS))
         names = (pod.spec.scheduler_name for pod in unfinished if not pod.spec.node_name)
         return Counter(name for name in names if name not in self.scheduler.profiles)
@@ -176,7 +176,7 @@ class Simulation:
         if self._world.evicted:
             self.findings += blocked_drains(self._world, self.cluster.list(PODS))
         last = self._decisions.last
-        decisions = [*map(self._settled, last.items()), *gated_pods(self.scheduler.queue, leaving_out=last)]
+        decisions = [*map(self._with_final_outcome, last.items()), *gated_pods(self.scheduler.queue, leaving_out=last)]
         return with_reasons(self.scheduler, decisions) if self._details else decisions
 
     def _device_findings(self) -> list[Finding]:
@@ -192,52 +192,52 @@ class Simulation:
             self._observe(entry, decision, failure, node)
 
     async def attempt(self, pod: Pod) -> Attempt:
-        """Have one more pod scheduled, once; how its attempt came out. What others it wakes is scheduled as well.
+        """Add a pod and return its first attempt. Other pods that are ahead of it in the queue are scheduled too.
 
-        `run` must have been called before. Raises ValueError if no profile takes the pod.
+        Call `run` first. Raises ValueError if no profile matches the pod's scheduler name, or if the pod is gated.
         """
         stored = self.cluster.put(self.adopted(pod))
         if stored.spec.scheduler_name not in self.scheduler.profiles:
-            raise ValueError(f"no profile of the configuration is for pods of {stored.spec.scheduler_name}")
-        while (attempt := self._attempt_at(stored.metadata.uid)) is None:
+            raise ValueError(f"the configuration has no profile for schedulerName {stored.spec.scheduler_name}")
+        while (attempt := self._attempt_for(stored.metadata.uid)) is None:
             if not self.scheduler.schedule_next():
-                raise ValueError("a PreEnqueue plugin or a scheduling gate holds the pod back")
-            await self._bound_if_possible()
+                raise ValueError("the pod is gated by a PreEnqueue plugin or a scheduling gate")
+            await self._finish_binding()
         return attempt
 
-    def _attempt_at(self, uid: str) -> Attempt | None:
+    def _attempt_for(self, uid: str) -> Attempt | None:
         last = self._attempt
         return last if last is not None and last.uid == uid else None
 
     async def _schedule(self, progress: Callable[[int, int], None]) -> None:
         scheduler = self.scheduler
         total = len(scheduler.unscheduled) + len(self._held)
-        most = self._decisions.attempts + _MOST_ATTEMPTS * (total + 1)
+        limit = self._decisions.attempts + _MAX_ATTEMPTS_PER_POD * (total + 1)
         self._retried_at = None
         # Past the limit, only a gang that is at Permit gets to finish its round.
-        while self._decisions.attempts < most + (total if scheduler.waiting else 0):
+        while self._decisions.attempts < limit + (total if scheduler.waiting else 0):
             if scheduler.schedule_next():
-                await self._bound_if_possible()
+                await self._finish_binding()
                 await scheduler.evicted()
                 decided = len(self._decisions.last)
                 progress(decided, max(decided, total))
                 left = len(scheduler.unscheduled) + len(self._held)
-                most = min(most, self._decisions.attempts + _MOST_ATTEMPTS * (left + 1))
+                limit = min(limit, self._decisions.attempts + _MAX_ATTEMPTS_PER_POD * (left + 1))
             elif scheduler.binding:
-                if not await self._waited():
+                if not await self._resolve_waiting():
                     break
-            elif not self._backoff_over():
+            elif not self._skip_backoff():
                 break
         await self._reject_waiting()
 
-    async def _bound_if_possible(self) -> None:
-        """Let the binding cycle come to its end, which takes some turns of the loop, unless it waits at Permit."""
-        for _ in range(_TURNS):
+    async def _finish_binding(self) -> None:
+        """Yield to the event loop until the binding cycle ends. Give up after a few turns, as it may wait at Permit."""
+        for _ in range(_BINDING_LOOP_TURNS):
             if not self.scheduler.binding:
                 return
             await asyncio.sleep(0)
 
-    async def _waited(self) -> bool:
+    async def _resolve_waiting(self) -> bool:
         """Reject the pods waiting at Permit, since no pod is left to schedule that could release them.
 
         Return False if this was done before and nothing was bound since, because the outcome would repeat.
@@ -245,7 +245,7 @@ class Simulation:
         scheduler = self.scheduler
         plugins = [plugin for profile in scheduler.profiles.values() for plugin in profile.permit]
         if scheduler.binding > len(scheduler.waiting) or any(plugin.out_of_tree for plugin in plugins):
-            await scheduler.settle(within=_PATIENCE)  # Berth's own plugins allow pods only during attempts.
+            await scheduler.settle(within=_PERMIT_WAIT_SECONDS)  # Berth's own plugins allow pods only during attempts.
         if scheduler.queue.ready or not scheduler.binding:
             return True
         await self._reject_waiting()
@@ -259,10 +259,13 @@ class Simulation:
         for waiting in self.scheduler.waiting:
             for plugin in waiting.pending_plugins[:1]:
                 waiting.reject(plugin, "still waiting when nothing was left to schedule")
-        await self.scheduler.settle(within=_PATIENCE)
+        await self.scheduler.settle(within=_PERMIT_WAIT_SECONDS)
 
-    def _backoff_over(self) -> bool:
-        """Let the pods be tried again that something may have helped; whether there are any."""
+    def _skip_backoff(self) -> bool:
+        """Advance the clock past the backoff of rejected pods that were requeued.
+
+        Return whether any will be retried.
+        """
         queue = self.scheduler.queue
         rejected = [entry.pod for entry in queue.pending()["backoff"] if entry.rejectors]
         if not rejected:
@@ -280,13 +283,13 @@ class Simulation:
         return True
 
     def adopted(self, item: Any) -> Any:
-        """The object as it is scheduled here: a pod of the first profile, where that takes all."""
+        """Return the object, with a pending pod assigned to the first profile if `takes_all` is set."""
         if self._profile is None or not isinstance(item, Pod) or item.spec.node_name:
             return item
         spec = replace(item.spec, scheduler_name=self._profile)
         return replace(item, spec=spec)
 
-    def _settled(self, item: tuple[tuple[str, str], PodDecision]) -> PodDecision:
+    def _with_final_outcome(self, item: tuple[tuple[str, str], PodDecision]) -> PodDecision:
         """Return a decision with its final outcome: a pod can be rejected at Permit after its node was selected."""
         name, decision = item
         pod = self.cluster.get(PODS, *name)

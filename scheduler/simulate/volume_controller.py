@@ -37,7 +37,7 @@ _NEW: Final = ("", "Pending")
 
 
 class VolumeControllerStandIn:
-    """Follows the volumes and claims of a cluster; to be made before the cluster delivers anything."""
+    """Watches a cluster's volumes and claims, and binds them. Create it before the cluster delivers any event."""
 
     def __init__(self, cluster: MemoryCluster) -> None:
         self._cluster = cluster
@@ -46,7 +46,7 @@ class VolumeControllerStandIn:
         for item in cluster.list(CSI_STORAGE_CAPACITIES):
             label = min(item.node_topology.match_labels.items(), default=None) if item.node_topology else None
             self._capacities.setdefault((item.storage_class_name, label), []).append(CSI_STORAGE_CAPACITIES.key(item))
-        # No watcher sees these changes yet: they are part of what will be delivered.
+        # No watcher sees these changes yet: they become part of the initial state.
         for volume in cluster.list(PERSISTENT_VOLUMES):
             self._volume_changed(None, volume)
         for claim in cluster.list(PERSISTENT_VOLUME_CLAIMS):

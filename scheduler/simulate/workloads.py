@@ -35,7 +35,7 @@ API_VERSIONS: Final = {
     CRON_JOB: "batch/v1",
     REPLICATION_CONTROLLER: "v1",
 }
-"""The kinds of workloads that pods are made of, with their apiVersion."""
+"""The apiVersion of each workload kind that the simulation creates pods from."""
 
 WorkloadKey = tuple[str, str, str]
 """Kind, namespace and name."""
@@ -133,7 +133,7 @@ class _Object(msgspec.Struct, frozen=True, rename="camel"):
 
 
 class Workload(msgspec.Struct, frozen=True):
-    """A workload with its template. `replicas` is how many pods there are to be; for a DaemonSet it says nothing."""
+    """A workload and its pod template. `replicas` is the desired number of pods, and is unused for a DaemonSet."""
 
     kind: str
     namespace: str
@@ -144,7 +144,7 @@ class Workload(msgspec.Struct, frozen=True):
     template: Pod
     claims: tuple[PersistentVolumeClaim, ...] = ()
     owner: str = ""
-    """The kind of the object that controls it, "" if it stands for itself."""
+    """The kind of its controller, or "" if it has none."""
     annotations: dict[str, str] = {}
     owner_name: str = ""
     selector: LabelSelector | None = None
@@ -206,7 +206,7 @@ class Workload(msgspec.Struct, frozen=True):
         return f"{self.kind} {self.namespace}/{self.name}"
 
     def pod(self, name: str, uid: str) -> Pod:
-        """One pod of it."""
+        """Return a pod built from the template and owned by this workload."""
         metadata = replace(
             self.template.metadata,
             name=name,
@@ -218,12 +218,12 @@ class Workload(msgspec.Struct, frozen=True):
 
 
 def is_workload(api_version: str, kind: str) -> bool:
-    """Whether pods are made of objects of this kind."""
+    """Return whether the simulation creates pods from objects of this kind."""
     return API_VERSIONS.get(kind) == api_version
 
 
 def workload_of(value: dict[str, Any], place: str) -> Workload | None:
-    """The workload in a JSON object; None if it has no template. Raises DecodeError."""
+    """Decode a workload from a JSON object. Return None if it has no pod template. Raises DecodeError."""
     try:
         return _read(value, place)
     except RecursionError as exc:
@@ -250,7 +250,7 @@ def _read(value: dict[str, Any], place: str) -> Workload | None:
         "spec": template.spec,
     }
     try:
-        made = decode_as(Pod, default_in_place(msgspec.json.decode(msgspec.json.encode(pod))))
+        template_pod = decode_as(Pod, default_in_place(msgspec.json.decode(msgspec.json.encode(pod))))
     except DecodeError as exc:
         raise DecodeError(exc.detail, f"{path}.template.{exc.path}") from exc
     owner = controller_of(meta) or OwnerReference()
@@ -264,7 +264,7 @@ def _read(value: dict[str, Any], place: str) -> Workload | None:
         meta.uid or f"{kind}/{namespace}/{meta.name}",
         0,
         place,
-        made,
+        template_pod,
         tuple(_claims(spec.volume_claim_templates, namespace)),
         owner.kind,
         {key: text for key, text in meta.annotations.items() if key != _LAST_APPLIED},

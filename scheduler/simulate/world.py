@@ -24,14 +24,14 @@ Key = tuple[str, str]
 
 
 class ChangeError(ValueError):
-    """A change that can't be made to this cluster; the text says why, and what was perhaps meant."""
+    """A change cannot be applied to this cluster. The message gives the reason and may suggest a correction."""
 
 
 class Change(Protocol):
-    """One change of a cluster."""
+    """A what-if change to a cluster."""
 
     def apply(self, world: World) -> str:
-        """Make it; what was done, in a few words. Raises ChangeError, and then nothing was changed."""
+        """Apply the change and return a short description of it. Raises ChangeError without changing anything."""
 
 
 class Index(Protocol):
@@ -42,7 +42,7 @@ class Index(Protocol):
 
 
 class World:
-    """Objects by kind and name, in the order of their coming, with the workloads that pods can be made from.
+    """Cluster objects by kind and name, in insertion order, and the workloads that create pods.
 
     - `now`: the time in seconds since the epoch.
     - `evicted`: the pods that drains evicted, as they were before.
@@ -60,14 +60,14 @@ class World:
         self.waits_for: dict[Key, Key] = {}
         self.added_nodes = 0
         self._indexes: dict[object, Any] = {}
-        self._made = 0
+        self._uid_count = 0
         self._numbers: dict[tuple[type[Model], str, str], int] = {}
         for item in objects:
             self.put(item)
 
     @property
     def nodes(self) -> Mapping[Key, Node]:
-        """The nodes; their namespace is ""."""
+        """The nodes, keyed by ("", name)."""
         return self.of(Node)
 
     @property
@@ -76,22 +76,22 @@ class World:
         return self.of(Pod)
 
     def of(self, kind: type[ModelT]) -> dict[Key, ModelT]:
-        """The objects of a kind."""
+        """Return the objects of a kind, by key."""
         return self._kinds.setdefault(kind, {})
 
     def objects(self) -> list[Model]:
-        """All objects, kind by kind."""
+        """Return all objects, grouped by kind."""
         return [item for kind in self._kinds.values() for item in kind.values()]
 
     def put(self, item: Model) -> None:
-        """Add an object, or put it in the place of the one of its name."""
+        """Add an object, or replace the one with the same key and keep its position."""
         kind, key = self.of(type(item)), key_of(item)
         old = kind.get(key)
         kind[key] = item
         self._notify(old, item)
 
     def put_last(self, item: Model) -> None:
-        """Add an object behind all others of its kind, where it will be looked at last."""
+        """Add or replace an object and move it to the end of its kind, so that it is processed last."""
         kind = self.of(type(item))
         old = kind.pop(key_of(item), None)
         kind[key_of(item)] = item
@@ -113,12 +113,12 @@ class World:
             index.changed(old, new)
 
     def uid(self) -> str:
-        """A uid that no other object has."""
-        self._made += 1
-        return f"what-if-{self._made:06}"
+        """Return a new unique UID."""
+        self._uid_count += 1
+        return f"what-if-{self._uid_count:06}"
 
     def free_name(self, kind: type[Model], namespace: str, stem: str) -> str:
-        """A name that no object of the kind has: the stem with the next number that is free."""
+        """Return an unused name for an object of the kind: the stem followed by the next free number."""
         taken = self.of(kind)
         number = self._numbers.get((kind, namespace, stem), 0) + 1
         while (namespace, f"{stem}-{number}") in taken:
@@ -129,14 +129,14 @@ class World:
 
 def key_of(item: Model) -> Key:
     """Return the key under which an object is stored."""
-    metadata: Any = item.metadata  # type: ignore[attr-defined]  # every kind has it; their base class does not say so
+    metadata: Any = item.metadata  # type: ignore[attr-defined]  # every kind has it, but Model does not declare it
     return ((metadata.namespace or "default") if resource_of(type(item)).namespaced else "", metadata.name)
 
 
 def find_nodes(world: World, pattern: str) -> list[Node]:
-    """The nodes of this name, or those whose names a glob ("pool-a-*") matches.
+    """Return the node with this name, or the nodes that match a glob such as "pool-a-*".
 
-    Raises ChangeError where there are none, with the names that come near.
+    Raises ChangeError, with similar names, if no node matches.
     """
     if (node := world.nodes.get(("", pattern))) is not None:
         return [node]
@@ -150,7 +150,7 @@ def find_nodes(world: World, pattern: str) -> list[Node]:
 
 
 def near(name: str, known: Iterable[str]) -> str:
-    """A question about the names that come near ("; did you mean a, b or c?"), else what there is, or ""."""
+    """Return a suffix for an error message that suggests similar names, or else lists the known ones."""
     names = list(known)
     close = difflib.get_close_matches(name, names, n=3, cutoff=0.6)
     close = close or [each for each in names if name.strip("*") and name.strip("*") in each][:3]
@@ -158,6 +158,6 @@ def near(name: str, known: Iterable[str]) -> str:
         listed = ", ".join(close[:-1]) + (" or " if len(close) > 1 else "") + close[-1]
         return f"; did you mean {listed}?"
     if not names:
-        return "; there is none at all"
+        return "; the input has none"
     shown = ", ".join(names[:5])
-    return f"; there is {shown}" if len(names) <= 5 else f"; there is {shown}, and {len(names) - 5} more"
+    return f"; known names: {shown}" if len(names) <= 5 else f"; known names: {shown}, and {len(names) - 5} more"

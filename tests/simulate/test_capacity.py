@@ -147,11 +147,11 @@ class TestThePod:
         assert filled(WEB.on("small").set("status.phase", "Running"), BIG, SMALL).copies == 5
 
     def test_one_that_is_held_back_can_not_be_tried(self) -> None:
-        with pytest.raises(ValueError, match="holds the pod back"):
+        with pytest.raises(ValueError, match="the pod is gated"):
             filled(WEB.gate("example.com/wait"), BIG)
 
     def test_one_that_is_for_another_scheduler_can_not_be_tried(self) -> None:
-        with pytest.raises(ValueError, match="no profile of the configuration is for pods of other"):
+        with pytest.raises(ValueError, match="the configuration has no profile for schedulerName other"):
             filled(WEB.scheduler("other"), BIG, config=weighted("NodeAffinity", 2), takes_all=False)
 
 
@@ -187,5 +187,5 @@ def test_counting_comes_to_the_same_as_placing_one_after_the_other(
     copy = copy.tolerates("t") if tolerates else copy
     counted = filled(copy, *items)
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(capacity, "_decided_by_room", lambda *_: False)
+        patch.setattr(capacity, "_depends_only_on_resources", lambda *_: False)
         assert filled(copy, *items) == counted

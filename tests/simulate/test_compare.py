@@ -84,4 +84,4 @@ def test_what_it_is_busy_with() -> None:
         return simulation(*(NODES if told else NODES[1:]), POD, scores=True, observe=watch)
 
     asyncio.run(compare(("old", "new"), (make, make), lambda *step: told.append(step)))
-    assert told == [("old", 1, 1), ("new", 1, 1), ("old, for its reasons", 1, 1)]
+    assert told == [("old", 1, 1), ("new", 1, 1), ("old, again to record reasons", 1, 1)]

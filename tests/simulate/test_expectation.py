@@ -29,7 +29,7 @@ def test_what_json_says_of_nodes_is_read(tmp_path: Path) -> None:
 def test_other_files_are_refused(tmp_path: Path, text: str) -> None:
     path = tmp_path / "old.json"
     path.write_text(text)
-    with pytest.raises(ManifestError, match=r"old.json: not what `berth simulate -o json` writes: "):
+    with pytest.raises(ManifestError, match=r"old.json: not the output of `berth simulate -o json`: "):
         read_expectation(str(path))
 
 

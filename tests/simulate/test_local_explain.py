@@ -35,5 +35,5 @@ def test_a_pod_that_fits_nowhere():
 
 
 def test_a_pod_that_is_not_there():
-    with pytest.raises(ManifestError, match="no pod shop/p that has not ended"):
+    with pytest.raises(ManifestError, match="no pending or running pod shop/p"):
         evaluate_here(NODES, "shop", "p")

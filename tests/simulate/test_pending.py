@@ -124,7 +124,7 @@ def test_a_pod_that_is_no_longer_queued_is_left_as_it_was() -> None:
 
 
 def test_there_is_an_end_to_how_many_kinds_are_explained(asked: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(pending, "_WORK", 0)
+    monkeypatch.setattr(pending, "_WORK_BUDGET", 0)
     pods = [pod(f"kind-{number}").cpu(str(3 + number)).priority(9 - number) for number in range(7)]
     alike = pod("kind-0-too").cpu("3").priority(9)
     found = explained(small("a"), *pods, alike)

@@ -47,7 +47,7 @@ def test_an_exact_name_goes_before_a_glob() -> None:
 
 
 def test_no_node_at_all() -> None:
-    with pytest.raises(ChangeError, match="there is no node 'n1'; there is none at all"):
+    with pytest.raises(ChangeError, match="there is no node 'n1'; the input has none"):
         find_nodes(world(), "n1")
 
 
@@ -56,9 +56,9 @@ def test_no_node_at_all() -> None:
     [
         ("web", ["web-1", "wep", "other"], "; did you mean web-1 or wep?"),
         ("gpu", ["pool-gpu-1", "x"], "; did you mean pool-gpu-1?"),
-        ("q", ["a", "b"], "; there is a, b"),
-        ("q", list("abcdefgh"), "; there is a, b, c, d, e, and 3 more"),
-        ("q", [], "; there is none at all"),
+        ("q", ["a", "b"], "; known names: a, b"),
+        ("q", list("abcdefgh"), "; known names: a, b, c, d, e, and 3 more"),
+        ("q", [], "; the input has none"),
     ],
 )
 def test_names_that_come_near(name: str, known: list[str], hint: str) -> None:

@@ -16,12 +16,12 @@ if TYPE_CHECKING:
     from scheduler.simulate.capacity import Filling, Reason, Room
     from scheduler.simulate.findings import Finding
 
-_SHOWN: Final = 10
-"""Nodes shown in a table; wide and JSON have all of them."""
+_MAX_NODES_SHOWN: Final = 10
+"""The number of nodes in the table. Wide and JSON output list all of them."""
 
 
 def print_filling(output: str, filling: Filling, changes: Sequence[str], findings: Sequence[Finding] = ()) -> None:
-    """Print in one of the forms that `-o` names."""
+    """Print a capacity estimate in the format that `-o` selects."""
     if output in ("json", "yaml"):
         print_structured(output, filling, changes, findings)
     else:
@@ -36,10 +36,10 @@ def _table(filling: Filling, changes: Sequence[str], *, wide: bool = False) -> N
     if filling.room and filling.fitted_at_first:
         parts += [Styled(""), _room(filling.room)]
     if filling.reasons:
-        rows = [(str(r.nodes), r.plugin, ", ".join(r.reasons), _which(r)) for r in filling.reasons]
+        rows = [(str(r.nodes), r.plugin, ", ".join(r.reasons), _node_names(r)) for r in filling.reasons]
         parts += [Styled(""), Grid(("NODES", "REJECTED BY", "REASON", "WHICH"), rows, frozenset((0,)))]
     if filling.where:
-        shown = list(filling.where.items())[: None if wide else _SHOWN]
+        shown = list(filling.where.items())[: None if wide else _MAX_NODES_SHOWN]
         parts += [Styled(""), Grid(("NODE", "COPIES"), [(node, str(n)) for node, n in shown], frozenset((1,)))]
         if len(shown) < len(filling.where):
             parts.append(Styled(f"and {len(filling.where) - len(shown)} more nodes (-o wide shows all)", "dim"))
@@ -65,7 +65,7 @@ def _headline(filling: Filling) -> str:
     return f"{text}. {filling.binds} runs out first: {share} have too little left."
 
 
-def _which(reason: Reason) -> str:
+def _node_names(reason: Reason) -> str:
     more = reason.nodes - len(reason.which)
     return ", ".join(reason.which) + (f", and {more} more" if more else "")
 

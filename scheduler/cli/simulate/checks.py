@@ -38,7 +38,7 @@ class Checks:
 
     @property
     def findings(self) -> list[Finding]:
-        """All findings, each once. In a comparison, those of only one side say which."""
+        """All findings, without duplicates. In a comparison, a finding on only one side names that side."""
         common = set(self._sides[0]).intersection(self._sides[-1])
         labelled = (
             finding if finding in common else replace(finding, message=f"{finding.message} (only in {label})")
@@ -75,7 +75,7 @@ class Checks:
         return FAILED if any(happened[name] for name in fail_on) else OK
 
     def _adopted(self, world: World) -> list[Finding]:
-        """Report the unknown or misspelt scheduler names whose pods the default profile took."""
+        """Report the unknown or misspelt scheduler names whose pods the default profile scheduled."""
         known = (DEFAULT_SCHEDULER_NAME, NAME, self._setting.namespace.volcano_scheduler_name)
         message = "its pods were scheduled with the default profile; pass its configuration with --config"
         return [
@@ -85,7 +85,7 @@ class Checks:
         ]
 
     def _foreign(self, simulation: Simulation) -> list[Finding]:
-        """Report the pending pods that no profile takes. Those beyond the input's own are failures."""
+        """Report the pending pods that no profile schedules. Those that a what-if change added are failures."""
         foreign, manifests = simulation.foreign, self._setting.manifests
         if not foreign:
             return []

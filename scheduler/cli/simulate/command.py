@@ -25,11 +25,11 @@ if TYPE_CHECKING:
 
 __all__ = ["add_parser", "main"]
 
-_LAZY_COLLECTION: Final = (100_000, 50, 100)
+_GC_THRESHOLDS: Final = (100_000, 50, 100)
 
 
 def main(namespace: argparse.Namespace) -> int:
-    """Run the command; its exit status."""
+    """Run the command and return its exit status."""
     from scheduler.cli.simulate.inputs import UsageError
     from scheduler.config.errors import ConfigError
     from scheduler.config.features import FeatureGateError
@@ -38,7 +38,7 @@ def main(namespace: argparse.Namespace) -> int:
     from scheduler.simulate.world import ChangeError
 
     try:
-        with _few_collections():
+        with _infrequent_gc():
             return _main(namespace)
     except (UsageError, ManifestError, AdmissionError, ChangeError, ConfigError, FeatureGateError, OSError) as exc:
         return complain(exc)
@@ -47,10 +47,10 @@ def main(namespace: argparse.Namespace) -> int:
 
 
 @contextmanager
-def _few_collections() -> Iterator[None]:
-    """Nearly all that is made here stays to the end, and the collector would look at it over and over."""
+def _infrequent_gc() -> Iterator[None]:
+    """Run the garbage collector less often. Most objects live until the end, so scanning them repeatedly is wasted."""
     before = gc.get_threshold()
-    gc.set_threshold(*_LAZY_COLLECTION)
+    gc.set_threshold(*_GC_THRESHOLDS)
     try:
         yield
     finally:
@@ -110,9 +110,9 @@ def _main(namespace: argparse.Namespace) -> int:
                 return save_snapshot(namespace, manifests, progress)
         world, changes = changed_world(namespace, manifests)
         _note_ignored_groups(setting, world.pods.values())
-        answer = _compared if compares(namespace) else _filled if namespace.fill else _placed
+        run_mode = _run_comparison if compares(namespace) else _run_fill if namespace.fill else _run_placement
         checks = Checks(setting, configs[0])
-        show, status = answer(setting, checks, configs, world, changes, progress)
+        show, status = run_mode(setting, checks, configs, world, changes, progress)
     show()
     sys.stdout.flush()
     manifests.notes += [f"berth: --self-check failed: {failure}" for failure in setting.self_check_failures]
@@ -121,10 +121,10 @@ def _main(namespace: argparse.Namespace) -> int:
     return FAILED if setting.self_check_failures else status
 
 
-def _placed(
+def _run_placement(
     setting: Setting, checks: Checks, configs: list[Given], world: World, changes: list[str], progress: Progress
 ) -> tuple[Callable[[], None], int]:
-    """Where the pods go."""
+    """Schedule the pending pods. Return a function that prints the result, and the exit status."""
     from msgspec.structs import replace
 
     from scheduler.cli.simulate.output import OUTPUTS, Outcome
@@ -155,10 +155,10 @@ def _placed(
     return lambda: OUTPUTS[namespace.output](outcome), status
 
 
-def _compared(
+def _run_comparison(
     setting: Setting, checks: Checks, configs: list[Given], world: World, changes: list[str], progress: Progress
 ) -> tuple[Callable[[], None], int]:
-    """Compare the pods' outcomes on two sides."""
+    """Compare the pods' outcomes on two sides. Return a function that prints the result, and the exit status."""
     from scheduler.cli.simulate.comparisons import print_comparison
     from scheduler.simulate.compare import compare
 
@@ -185,10 +185,10 @@ def _report(output: str) -> Report | None:
     return Report()
 
 
-def _filled(
+def _run_fill(
     setting: Setting, checks: Checks, configs: list[Given], world: World, changes: list[str], progress: Progress
 ) -> tuple[Callable[[], None], int]:
-    """How many more pods fit, once the pending ones are placed."""
+    """Schedule the pending pods, then count the copies that fit. Return a print function and the exit status."""
     from scheduler.cli.simulate.capacity import print_filling
     from scheduler.cli.simulate.inputs import read_template
     from scheduler.simulate.capacity import Filling, fill

@@ -16,14 +16,14 @@ if TYPE_CHECKING:
     from scheduler.simulate.compare import Comparison, Moved, Place, Side, Verdicts
     from scheduler.simulate.findings import Finding
 
-_SHOWN: Final = 50
-"""Pods shown in a table; JSON has all of them."""
+_MAX_PODS_SHOWN: Final = 50
+"""The number of pods in the table. Wide and JSON output list all of them."""
 
 
 def print_comparison(
     output: str, comparison: Comparison, changes: Sequence[str], findings: Sequence[Finding] = ()
 ) -> None:
-    """Print in one of the forms that `-o` names."""
+    """Print a comparison in the format that `-o` selects."""
     if output in ("json", "yaml"):
         print_structured(output, comparison, changes, findings)
     else:
@@ -37,7 +37,7 @@ def _table(comparison: Comparison, changes: Sequence[str], *, wide: bool = False
     parts: list[Part] = [_summary(comparison)]
     moved = comparison.moved
     if moved:
-        shown = moved if wide else moved[:_SHOWN]
+        shown = moved if wide else moved[:_MAX_PODS_SHOWN]
         parts += [
             Styled(""),
             Styled(f"{len(moved)} of {len(moved) + comparison.alike} pods have different results", "bold"),
@@ -46,7 +46,7 @@ def _table(comparison: Comparison, changes: Sequence[str], *, wide: bool = False
         if len(shown) < len(moved):
             parts.append(Styled(f"and {len(moved) - len(shown)} more (-o wide or -o json shows all)", "dim"))
         for each in moved if wide else ():
-            parts += _points(each)
+            parts += _score_table(each)
     else:
         alike = f"All {comparison.alike} pods have" if comparison.alike != 1 else "The one pod has"
         parts += [Styled(""), Styled(f"{alike} the same result.", "bold")]
@@ -104,32 +104,32 @@ def _where(place: Place | None) -> str:
 
 
 def _why(side: str, verdicts: Verdicts, moved: Moved) -> str:
-    """What one side says of the two nodes: the points between them, or why one of them is out of the question."""
-    here, there = (moved.a, moved.b) if side == "A" else (moved.b, moved.a)
-    if here is None or here.node is None:
-        return f"{side}: {here.message}" if here is not None and here.message else ""
-    own = verdicts.points.get(here.node)
-    if there is None or there.node is None or own is None:
+    """Explain one side's choice between the two nodes: the score difference, or why the other node was rejected."""
+    this_side, other_side = (moved.a, moved.b) if side == "A" else (moved.b, moved.a)
+    if this_side is None or this_side.node is None:
+        return f"{side}: {this_side.message}" if this_side is not None and this_side.message else ""
+    own = verdicts.points.get(this_side.node)
+    if other_side is None or other_side.node is None or own is None:
         return ""
-    other = verdicts.points.get(there.node)
+    other = verdicts.points.get(other_side.node)
     if other is None:
-        rejection = verdicts.rejected.get(there.node)
+        rejection = verdicts.rejected.get(other_side.node)
         if rejection is None:
             return ""
         by = f" ({rejection.plugin})" if rejection.plugin else ""
-        return f"{side}: not {there.node}: {', '.join(rejection.reasons)}{by}"
+        return f"{side}: not {other_side.node}: {', '.join(rejection.reasons)}{by}"
     lead = own.total - other.total
     parts = [(plugin, points - other.plugins.get(plugin, 0)) for plugin, points in own.plugins.items()]
     listed = ", ".join(f"{plugin} {points:+d}" for plugin, points in sorted(parts, key=lambda p: -abs(p[1])) if points)
     if not lead:
-        return f"{side}: {here.node} and {there.node} tie, one was chosen at random" + (
+        return f"{side}: {this_side.node} and {other_side.node} tie, one was chosen at random" + (
             f" ({listed})" if listed else ""
         )
-    return f"{side}: {here.node} leads {there.node} by {lead}: {listed}"
+    return f"{side}: {this_side.node} leads {other_side.node} by {lead}: {listed}"
 
 
-def _points(moved: Moved) -> list[Part]:
-    """Every plugin's points for both nodes on both sides."""
+def _score_table(moved: Moved) -> list[Part]:
+    """Return a table of each plugin's scores for both nodes on both sides."""
     columns = [
         (f"{side} {node}", score)
         for side, verdicts in (("A", moved.under_a), ("B", moved.under_b))

@@ -28,7 +28,7 @@ def print_json(
     volcano: GroupReport | None = None,
     findings: Sequence[Finding] = (),
 ) -> None:
-    """All decisions with all details, as JSON with a newline at the end; `changes` are named where there are any."""
+    """Write all decisions with full details as JSON, ending with a newline. Empty `changes` are omitted."""
     stream.writelines(json_texts(decisions, changes, _value, volcano, findings))
 
 
@@ -38,21 +38,21 @@ def as_yaml(
     volcano: GroupReport | None = None,
     findings: Sequence[Finding] = (),
 ) -> str:
-    """The same as YAML."""
-    named = preamble(changes, findings)
+    """Return the document of `print_json` as YAML."""
+    header = preamble(changes, findings)
     if volcano is not None:
-        named["volcano"] = msgspec.json.decode(msgspec.json.encode(volcano))
-    return structured.as_yaml({**named, "decisions": [_value(decision) for decision in decisions]})
+        header["volcano"] = msgspec.json.decode(msgspec.json.encode(volcano))
+    return structured.as_yaml({**header, "decisions": [_value(decision) for decision in decisions]})
 
 
 def print_changes(changes: Sequence[str], stream: TextIO) -> None:
-    """What was changed beforehand, on a line of its own."""
+    """Print the what-if changes on one line, if there are any."""
     if changes:
         show(stream, [Styled(f"What if: {'; '.join(changes)}", "bold"), Styled("")])
 
 
 def print_table(decisions: Sequence[PodDecision], stream: TextIO, *, wide: bool = False) -> None:
-    """One line a pod; with `wide` then each pod's scores, or why it fits on no node and what would help."""
+    """Print one row per pod. `wide` adds each pod's scores, or its rejection reasons and suggestions."""
     rows = [(d.pod, d.node or "-", d.status, _evictions(d) if d.node else d.message) for d in decisions]
     parts: list[Part] = [table.placements(rows)]
     for decision in decisions if wide else ():
@@ -71,7 +71,7 @@ def _evictions(decision: PodDecision) -> str:
 
 
 def _value(decision: PodDecision) -> dict[str, Any]:
-    """A decision as it is printed: the documented fields first, then all details of the record."""
+    """Convert a decision to its output form: the documented fields first, then all details of the record."""
     details = {"feasible": {}, "infeasible": {}, "best": [], **msgspec.to_builtins(decision.record)}
     details.pop("message", None)
     if decision.why_not is not None:

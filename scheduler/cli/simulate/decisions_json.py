@@ -18,10 +18,10 @@ if TYPE_CHECKING:
     from scheduler.simulate.findings import Finding
     from scheduler.simulate.group_report import GroupReport
 
-_STEP: Final = b"  "
-_DECISION: Final = _STEP * 2
-_FIELD: Final = _STEP * 3
-_NODE: Final = _STEP * 4
+_INDENT: Final = b"  "
+_DECISION: Final = _INDENT * 2
+_FIELD: Final = _INDENT * 3
+_NODE: Final = _INDENT * 4
 
 
 def json_texts(
@@ -31,29 +31,29 @@ def json_texts(
     volcano: GroupReport | None = None,
     findings: Sequence[Finding] = (),
 ) -> Iterator[bytes]:
-    """The pieces of a document of the changes, where there are any, and the decisions.
+    """Yield the JSON document in chunks: any changes, findings and Volcano report, then the decisions.
 
-    `value` makes a decision one of plain dicts and lists, with the nodes in `feasible` and `infeasible`.
+    `value` converts a decision to plain dicts and lists, with the nodes in `feasible` and `infeasible`.
     """
     writer = _Writer(value)
     yield b"{\n"
     if changes:
-        yield b'%s"changes": %s,\n' % (_STEP, _text(list(changes), _STEP))
+        yield b'%s"changes": %s,\n' % (_INDENT, _text(list(changes), _INDENT))
     if findings:
-        yield b'%s"findings": %s,\n' % (_STEP, _text(findings, _STEP))
+        yield b'%s"findings": %s,\n' % (_INDENT, _text(findings, _INDENT))
     if volcano is not None:
-        yield b'%s"volcano": %s,\n' % (_STEP, _text(volcano, _STEP))
-    yield b'%s"decisions": [' % _STEP
-    between = b"\n"
+        yield b'%s"volcano": %s,\n' % (_INDENT, _text(volcano, _INDENT))
+    yield b'%s"decisions": [' % _INDENT
+    separator = b"\n"
     for decision in decisions:
-        yield between
+        yield separator
         yield from writer.decision(decision)
-        between = b",\n"
-    yield b"\n%s]\n}\n" % _STEP if decisions else b"]\n}\n"
+        separator = b",\n"
+    yield b"\n%s]\n}\n" % _INDENT if decisions else b"]\n}\n"
 
 
 class _Writer:
-    """Keeps the texts of node names, and of the values that are the same object for many nodes and decisions."""
+    """Encodes decisions, caching the JSON of node names and of the objects that many nodes and decisions share."""
 
     def __init__(self, value: Callable[[PodDecision], dict[str, Any]]) -> None:
         self._value = value
@@ -61,28 +61,28 @@ class _Writer:
         self._texts: dict[int, bytes] = {}
 
     def decision(self, decision: PodDecision) -> Iterator[bytes]:
-        """One decision, without a line break at the end."""
+        """Yield the JSON of one decision, without a trailing newline."""
         record = decision.record
         rest = self._value(replace(decision, record=replace(record, feasible={}, infeasible={})))
         by_node: dict[str, Mapping[str, Any]] = {"feasible": record.feasible, "infeasible": record.infeasible}
-        before = b"%s{\n" % _DECISION
+        prefix = b"%s{\n" % _DECISION
         for name, item in rest.items():
-            yield b'%s%s"%s": ' % (before, _FIELD, name.encode())
+            yield b'%s%s"%s": ' % (prefix, _FIELD, name.encode())
             nodes = by_node.get(name)
             yield _text(item, _FIELD) if not nodes else self._by_node(nodes)
-            before = b",\n"
+            prefix = b",\n"
         yield b"\n%s}" % _DECISION
 
     def _by_node(self, values: Mapping[str, Any]) -> bytes:
         parts: list[bytes] = [b""] * (2 * len(values))
-        parts[::2] = self._heads(values)
+        parts[::2] = self._key_prefixes(values)
         parts[1::2] = self._items(values.values())
         parts[0] = b"{%s" % parts[0].removeprefix(b",")
         parts.append(b"\n%s}" % _FIELD)
         return b"".join(parts)
 
-    def _heads(self, names: Iterable[str]) -> list[bytes]:
-        """What comes before the value of each node."""
+    def _key_prefixes(self, names: Iterable[str]) -> list[bytes]:
+        """Return the text before each node's value: a comma, the indentation and the key."""
         known = self._names
         try:
             return list(map(known.__getitem__, names))
@@ -103,6 +103,6 @@ class _Writer:
 
 
 def _text(value: Any, indent: bytes) -> bytes:
-    """A value as it stands behind its key, where the line that it begins in is indented so far."""
-    text = msgspec.json.format(msgspec.json.encode(value), indent=len(_STEP))
+    """Encode a value to follow its key, on a line that is indented by `indent`."""
+    text = msgspec.json.format(msgspec.json.encode(value), indent=len(_INDENT))
     return text.replace(b"\n", b"\n%s" % indent)

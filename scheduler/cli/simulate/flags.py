@@ -47,7 +47,7 @@ Exit status: 0 if the input is valid, even if pods stay pending; 1 if a --fail-o
 
 
 class _Change(argparse.Action):
-    """Notes a change, so that changes of all kinds are made in the order in which they are written."""
+    """Records a what-if flag in one shared list, so that changes are applied in command-line order."""
 
     def __call__(
         self,
@@ -56,12 +56,12 @@ class _Change(argparse.Action):
         values: str | Sequence[Any] | None,
         option_string: str | None = None,
     ) -> None:
-        """Add (flag, value)."""
+        """Append (flag, value) to `namespace.changes`."""
         namespace.changes = [*namespace.changes, (option_string, values)]
 
 
 def add_flags(subparsers: SubParsers) -> None:
-    """Add the command to those of `berth`."""
+    """Add the `simulate` subcommand and its flags."""
     parser = add_command(
         subparsers,
         "simulate",

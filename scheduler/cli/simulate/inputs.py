@@ -25,15 +25,15 @@ if TYPE_CHECKING:
     from scheduler.simulate.workloads import Workload
     from scheduler.simulate.world import Change, World
 
-_BARE: Final = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration"}
+_DEFAULT_CONFIG: Final = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration"}
 
 
 class UsageError(ValueError):
-    """Flags that make no sense together."""
+    """The flags are missing an input or conflict with each other."""
 
 
 class Given(msgspec.Struct, frozen=True):
-    """A configuration and where it is from. `takes_all`: there was none, and every pending pod is scheduled."""
+    """A configuration and its source. `takes_all` means that none was given, so every pending pod is scheduled."""
 
     config: KubeSchedulerConfiguration
     source: str
@@ -42,11 +42,11 @@ class Given(msgspec.Struct, frozen=True):
 
 
 def check_usage(namespace: argparse.Namespace) -> None:
-    """Raises UsageError."""
+    """Raise UsageError if there is no input, or if the input, snapshot or comparison flags conflict."""
     if namespace.jsonl:
         _check_jsonl(namespace)
     if not (namespace.jsonl or namespace.filename or namespace.from_cluster):
-        raise UsageError("nothing to read: give -f FILE, --from-cluster or --jsonl (see berth simulate --help)")
+        raise UsageError("nothing to read: pass -f FILE, --from-cluster or --jsonl (see berth simulate --help)")
     _check_snapshot(namespace)
     if len(namespace.configs) > 2 or (len(namespace.configs) == 2 and namespace.compare):
         raise UsageError("a comparison has two sides: pass two --config, or --compare and at most one")
@@ -79,9 +79,9 @@ def _check_jsonl(namespace: argparse.Namespace) -> None:
 
 
 def check_filling(namespace: argparse.Namespace) -> None:
-    """Raises UsageError."""
+    """Raise UsageError if `--fill` and its options, `-o html` or `--expect` conflict with other flags."""
     if namespace.fill and (compares(namespace) or namespace.snapshot or namespace.jsonl):
-        raise UsageError("--fill runs a single simulation: omit --compare, a second --config and --snapshot")
+        raise UsageError("--fill runs a single simulation: omit --compare, a second --config, --snapshot and --jsonl")
     if namespace.output == "html" and (namespace.fill or compares(namespace)):
         raise UsageError("-o html shows where pods go: omit --fill, --compare and a second --config")
     if namespace.expect and (namespace.fill or compares(namespace)):
@@ -113,7 +113,7 @@ def check_volcano(namespace: argparse.Namespace) -> None:
 
 
 def read_pod(path: str) -> Pod:
-    """The one pod in a file, or one as its one workload makes them. Raises ManifestError."""
+    """Return a file's only pod, or a pod from the template of its only workload. Raises ManifestError."""
     from scheduler.simulate.inputs.manifests import Manifests
 
     return read_template(path, Manifests())[0]
@@ -137,17 +137,17 @@ def read_template(path: str, manifests: Manifests) -> tuple[Pod, Workload | None
     pods = [item for item in found.objects if isinstance(item, Pod)]
     pods += [workload.pod(workload.name, f"fill/{workload.name}") for workload in found.workloads.values()]
     if len(pods) != 1:
-        raise ManifestError(f"{path}: {len(pods) or 'no'} pods and workloads; --fill takes one")
+        raise ManifestError(f"{path}: found {len(pods) or 'no'} pods or workloads; --fill needs exactly one")
     return pods[0], next(iter(found.workloads.values()), None)
 
 
 def compares(namespace: argparse.Namespace) -> bool:
-    """Whether two sides are compared."""
+    """Return whether the flags request a comparison of two sides."""
     return namespace.compare or 2 in (len(namespace.configs), len(namespace.volcano_confs))
 
 
 def read_input(namespace: argparse.Namespace, progress: Progress) -> Manifests:
-    """The objects of the cluster, and the files over them. Raises ManifestError."""
+    """Read the live cluster if requested, and then the files, which override it. Raises ManifestError."""
     from scheduler.simulate.inputs.manifests import Manifests, read_manifests
     from scheduler.simulate.inputs.rejections import missing_runtime_classes
 
@@ -195,7 +195,7 @@ def read_declared(namespace: argparse.Namespace, manifests: Manifests, kinds: Se
 
 
 def base_world(manifests: Manifests) -> tuple[World, list[str]]:
-    """The objects with the pods that are missing, and what is to be said of these."""
+    """Return the world before any what-if change, with the workloads' missing pods created, and notes on those."""
     from scheduler.simulate.admission import AdmissionError
     from scheduler.simulate.inputs.manifests import ManifestError
     from scheduler.simulate.whatif.scale import make_missing_pods
@@ -210,7 +210,7 @@ def base_world(manifests: Manifests) -> tuple[World, list[str]]:
 
 
 def changed_world(namespace: argparse.Namespace, manifests: Manifests) -> tuple[World, list[str]]:
-    """The objects with the changes that were asked for, and what was done. Raises ChangeError."""
+    """Return the world with the what-if changes applied, and a description of each. Raises ChangeError."""
     world, notes = base_world(manifests)
     manifests.notes += notes
     descriptions = [
@@ -227,7 +227,7 @@ def changed_world(namespace: argparse.Namespace, manifests: Manifests) -> tuple[
 def _change(flag: str, value: str) -> Change:
     from scheduler.simulate.whatif import nodes, parse
 
-    made: Mapping[str, Callable[[str], Change]] = {
+    parsers: Mapping[str, Callable[[str], Change]] = {
         "--add-nodes": parse.parse_add_nodes,
         "--without-node": nodes.WithoutNode,
         "--drain": nodes.Drain,
@@ -237,7 +237,7 @@ def _change(flag: str, value: str) -> Change:
         "--scale": parse.parse_scale,
         "--reschedule": nodes.Reschedule,
     }
-    return made[flag](value)
+    return parsers[flag](value)
 
 
 def read_config(
@@ -247,7 +247,7 @@ def read_config(
     registry: Mapping[str, Factory],
     gates: FeatureGates,
 ) -> Given:
-    """The configuration of a file, or of the input, or else the default, with fields set. Raises ConfigError."""
+    """Load the configuration from `path`, the input or the default, and apply `settings`. Raises ConfigError."""
     from scheduler.config.document import parse_document
     from scheduler.config.load import load_config
     from scheduler.simulate.inputs.files import read_text
@@ -257,9 +257,11 @@ def read_config(
     given: tuple[str, Any] | None = manifests.config
     if path:
         if given is not None:
-            raise ManifestError(f"{given[0]}: a KubeSchedulerConfiguration, while --config names another one")
+            raise ManifestError(
+                f"{given[0]}: the input has a KubeSchedulerConfiguration and --config names another one; pass only one"
+            )
         given = (path, read_text(path))
-    source, value = given if given is not None else ("", _BARE)
+    source, value = given if given is not None else ("", _DEFAULT_CONFIG)
     if settings:
         value = parse_document(value, source=source) if isinstance(value, str) else value
         if isinstance(value, dict):

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class Outcome(msgspec.Struct, frozen=True):
-    """What a simulation came to: decisions, what was changed beforehand, and the report, where one was asked for."""
+    """A simulation's result: its decisions, the what-if changes, and the HTML report if one was requested."""
 
     decisions: Sequence[PodDecision]
     changes: Sequence[str] = ()
@@ -63,7 +63,7 @@ def _html(outcome: Outcome) -> None:
     sys.stdout.buffer.write(outcome.html)
     sys.stdout.buffer.flush()
     size = len(outcome.html) / 1e6
-    print(f"A report of {len(outcome.decisions)} pods, {size:.1f} MB: open it in a browser.", file=sys.stderr)
+    print(f"Wrote a report of {len(outcome.decisions)} pods, {size:.1f} MB: open it in a browser.", file=sys.stderr)
 
 
 OUTPUTS: Final[Mapping[str, Callable[[Outcome], None]]] = {
@@ -73,4 +73,4 @@ OUTPUTS: Final[Mapping[str, Callable[[Outcome], None]]] = {
     "yaml": _yaml,
     "html": _html,
 }
-"""What `-o` can ask for, and who prints it."""
+"""The printer for each `-o` format."""

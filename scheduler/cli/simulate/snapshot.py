@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 def save_snapshot(
     namespace: argparse.Namespace, manifests: Manifests, progress: Progress, objects: Sequence[Model] | None = None
 ) -> int:
-    """Write the snapshot, whole or not at all, and say what is in it. Raises OSError.
+    """Write the snapshot atomically and print a summary of its content. Raises OSError.
 
     `objects` replaces the objects of `manifests`.
     """
@@ -61,11 +61,11 @@ def save_snapshot(
         )
 
     target = Path(namespace.snapshot)
-    _write_whole(target, write)
+    _write_atomically(target, write)
     about, names = written[0]
     if names is not None and namespace.pseudonyms:
         listed = msgspec.json.format(msgspec.json.encode(names.by_kind()), indent=2) + b"\n"
-        _write_whole(Path(namespace.pseudonyms), lambda out: out.write(listed))
+        _write_atomically(Path(namespace.pseudonyms), lambda out: out.write(listed))
     for remark in manifests.notes:
         note(remark)
     if DEVICES in about.left_out and DEVICES not in manifests.left_out:
@@ -74,19 +74,19 @@ def save_snapshot(
         note(f"Saved annotations for plugins (select with --keep-annotation): {', '.join(about.plugin_annotations)}")
     counts = ", ".join(f"{count:,} {plural}" for plural, count in about.counts.items())
     size = target.stat().st_size
-    shown = f"{size / 2**20:.1f} MiB" if size >= 2**20 else f"{size / 2**10:.0f} KiB"
-    hidden = f", {names.counts().total():,} names replaced" if names is not None else ""
-    note(f"{target}: {counts or 'nothing'} ({shown}{hidden})")
+    size_text = f"{size / 2**20:.1f} MiB" if size >= 2**20 else f"{size / 2**10:.0f} KiB"
+    replaced = f", {names.counts().total():,} names replaced" if names is not None else ""
+    note(f"{target}: {counts or 'nothing'} ({size_text}{replaced})")
     return OK
 
 
-def _write_whole(target: Path, write: Callable[[BinaryIO], object]) -> None:
-    """Write a file that only its owner may read, which is not there before all of it is."""
-    part = target.with_name(f".{target.name}.{os.getpid()}")
+def _write_atomically(target: Path, write: Callable[[BinaryIO], object]) -> None:
+    """Write a file that only its owner can read, through a temporary file so that it never appears incomplete."""
+    temporary = target.with_name(f".{target.name}.{os.getpid()}")
     try:
-        with os.fdopen(os.open(part, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as out:
+        with os.fdopen(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as out:
             write(out)
-        part.replace(target)
+        temporary.replace(target)
     finally:
         with suppress(FileNotFoundError):
-            part.unlink()
+            temporary.unlink()

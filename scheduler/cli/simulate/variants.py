@@ -25,7 +25,7 @@ CHANGED = "changed"
 
 
 class Setting(msgspec.Struct, frozen=True):
-    """What the simulations of one command have in common."""
+    """The flags, input, plugins and feature gates that all simulations of one command share."""
 
     namespace: Any
     manifests: Manifests
@@ -47,7 +47,7 @@ class Setting(msgspec.Struct, frozen=True):
         observe: DecisionHook | None = None,
         world: World | None = None,
     ) -> Simulation:
-        """A simulation. Raises ManifestError for pods that an API server would not store, ConfigError."""
+        """Build a simulation. Raises ManifestError for pods that an API server would reject, and ConfigError."""
         from scheduler.simulate.admission import AdmissionError
         from scheduler.simulate.inputs.manifests import ManifestError
         from scheduler.simulate.simulation import Simulation
@@ -77,7 +77,7 @@ class Setting(msgspec.Struct, frozen=True):
             raise ManifestError(f"{self.manifests.place_of(exc.pod) or 'cluster'}: {exc}") from exc
 
     def configs(self) -> list[Given]:
-        """The configurations: one, or two to compare. Raises ConfigError, ManifestError."""
+        """Return one configuration, or two to compare. Raises ConfigError and ManifestError."""
         namespace: argparse.Namespace = self.namespace
         paths = namespace.configs or [""]
         settings = [namespace.settings] * len(paths)
@@ -89,7 +89,7 @@ class Setting(msgspec.Struct, frozen=True):
         ]
 
     def sides(self, changed: World, configs: list[Given]) -> tuple[tuple[str, str], tuple[_Side, _Side]]:
-        """What the two sides are called, and how their simulations are made."""
+        """Return the names of the two sides, and a simulation factory for each."""
         first, second = configs
         if not self.namespace.compare:
             confs = self.namespace.volcano_confs

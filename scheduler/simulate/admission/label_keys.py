@@ -35,7 +35,7 @@ def affinity_terms(spec: PodSpec) -> Iterator[PodAffinityTerm]:
 
 
 def _with_affinity_keys(pod: Pod) -> Pod:
-    """matchLabelKeys and mismatchLabelKeys as requirements (mutatePodAffinity, pkg/registry/core/pod/strategy.go)."""
+    """Merge matchLabelKeys and mismatchLabelKeys (mutatePodAffinity, pkg/registry/core/pod/strategy.go)."""
     affinity, labels = pod.spec.affinity, pod.metadata.labels
     assert affinity is not None
     merged = replace(
@@ -53,22 +53,24 @@ def _with_term_keys(affinity: PodAffinity | None, labels: Mapping[str, str]) -> 
     return replace(
         affinity,
         required_during_scheduling_ignored_during_execution=tuple(
-            _with_both(term, labels) for term in affinity.required_during_scheduling_ignored_during_execution
+            _with_match_and_mismatch_keys(term, labels)
+            for term in affinity.required_during_scheduling_ignored_during_execution
         ),
         preferred_during_scheduling_ignored_during_execution=tuple(
-            replace(item, pod_affinity_term=_with_both(item.pod_affinity_term, labels)) for item in preferred
+            replace(item, pod_affinity_term=_with_match_and_mismatch_keys(item.pod_affinity_term, labels))
+            for item in preferred
         ),
     )
 
 
-def _with_both(term: PodAffinityTerm, labels: Mapping[str, str]) -> PodAffinityTerm:
+def _with_match_and_mismatch_keys(term: PodAffinityTerm, labels: Mapping[str, str]) -> PodAffinityTerm:
     selector = _with_requirements(term.label_selector, term.match_label_keys, "In", labels)
     selector = _with_requirements(selector, term.mismatch_label_keys, "NotIn", labels)
     return replace(term, label_selector=selector)
 
 
 def _with_keys(constraint: TopologySpreadConstraint, labels: Mapping[str, str]) -> TopologySpreadConstraint:
-    """matchLabelKeys as requirements (mutateTopologySpreadConstraints, pkg/registry/core/pod/strategy.go)."""
+    """Merge matchLabelKeys (mutateTopologySpreadConstraints, pkg/registry/core/pod/strategy.go)."""
     selector = _with_requirements(constraint.label_selector, constraint.match_label_keys, "In", labels)
     return replace(constraint, label_selector=selector)
 
@@ -76,7 +78,7 @@ def _with_keys(constraint: TopologySpreadConstraint, labels: Mapping[str, str]) 
 def _with_requirements(
     selector: LabelSelector | None, keys: Iterable[str], operator: str, labels: Mapping[str, str]
 ) -> LabelSelector | None:
-    """The selector with a requirement for each key that the Pod has a label of, unless it is there already."""
+    """Return the selector with a requirement for each key that is among the pod's labels, skipping duplicates."""
     if selector is None:
         return None
     wanted = (

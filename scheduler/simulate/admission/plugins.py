@@ -96,7 +96,7 @@ class AdmissionPlugins:
     def _apply_classes(self, pod: Pod) -> PodSpec:
         """Apply the priority class, default tolerations and runtime class.
 
-        A pod with a priority is taken for a copy of an admitted one, whose classes need not be in the input.
+        A pod with a priority is treated as a copy of an admitted one, whose classes need not be in the input.
         An input without any RuntimeClass may just omit the kind, which `report_assumptions` reports.
         """
         spec, is_copy = pod.spec, pod.spec.priority is not None

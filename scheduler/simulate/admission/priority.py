@@ -21,7 +21,7 @@ _SYSTEM_PRIORITIES: Final = {"system-cluster-critical": 2_000_000_000, "system-n
 
 
 class Priorities:
-    """Priorities by class (plugin/pkg/admission/priority/admission.go). A Pod that names a priority itself keeps it."""
+    """Resolves PriorityClasses (plugin/pkg/admission/priority/admission.go). Callers skip pods that set a priority."""
 
     def __init__(self, classes: Iterable[PriorityClass]) -> None:
         self._classes = {item.metadata.name: item for item in classes}
@@ -29,7 +29,10 @@ class Priorities:
         self._default = min(defaults, key=lambda item: item.value, default=None)
 
     def resolved(self, pod: Pod) -> Pod:
-        """The Pod with the priority and preemption policy of its class. Raises AdmissionError if there is none."""
+        """Return the pod with its class's priority and preemption policy.
+
+        Raises AdmissionError for an unknown class.
+        """
         found = self._class_of(pod, pod.spec.priority_class_name)
         if found is None:
             return pod
@@ -43,7 +46,7 @@ class Priorities:
         return replace(pod, spec=spec)
 
     def resolved_group(self, group: CustomObject) -> Model:
-        """A PodGroup with the priority of its class, unless it has one. Raises AdmissionError like `resolved`."""
+        """Return the PodGroup with its class's priority, unless it sets one. Raises AdmissionError like `resolved`."""
         manifest = manifest_of(group)
         spec = manifest.get("spec")
         if not isinstance(spec, dict) or spec.get("priority") is not None:

@@ -66,10 +66,10 @@ class QuotaLedger:
         for quota, usage in charges:
             used, hard = parsed(quota.status.used), parsed(quota.status.hard)
             if exceeded := sorted(name for name in usage if used[name] + usage[name] > hard[name]):
-                asked, taken, limit = (
+                requested_text, used_text, limit_text = (
                     ",".join(f"{name}={each[name]}" for name in exceeded) for each in (usage, used, hard)
                 )
-                figures = f"requested: {asked}, used: {taken}, limited: {limit}"
+                figures = f"requested: {requested_text}, used: {used_text}, limited: {limit_text}"
                 raise ForbiddenError(_STEP, f"exceeded quota: {quota.metadata.name}, {figures}")
 
     def _charges(self, item: Pod | PersistentVolumeClaim | ResourceClaim) -> list[tuple[ResourceQuota, Amounts]]:

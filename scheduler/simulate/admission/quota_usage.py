@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 CLAIM_COUNT: Final = "count/resourceclaims.resource.k8s.io"
 DEVICES_OF_CLASS: Final = ".deviceclass.resource.k8s.io/devices"
 _MAX_DEVICES: Final = 32
-"""The most devices that a claim can get, which is what a request for all of them is charged."""
+"""The maximum number of devices per claim. A request for all devices is charged this number."""
 _ONE: Final = parse("1")
 _COMPUTE: Final = (CPU, MEMORY, EPHEMERAL_STORAGE)
 _MANDATORY: Final = ("cpu", "limits.cpu", "limits.memory", "memory", "requests.cpu", "requests.memory")
@@ -61,11 +61,11 @@ def _device_usage(claim: ResourceClaim) -> Amounts:
     """Charge each class for the largest of a request's alternatives."""
     total: Counter[str] = Counter()
     for requests in alternatives(claim.spec):
-        worst: Counter[str] = Counter()
+        largest: Counter[str] = Counter()
         for each in requests:
             count = _MAX_DEVICES if each.allocation_mode == "All" else each.count or 1
-            worst[each.device_class_name] = max(worst[each.device_class_name], count)
-        total += worst
+            largest[each.device_class_name] = max(largest[each.device_class_name], count)
+        total += largest
     return {CLAIM_COUNT: _ONE} | {name + DEVICES_OF_CLASS: parse(str(count)) for name, count in total.items()}
 
 

@@ -56,7 +56,7 @@ def validate_claim_entries(pod: Pod) -> None:
     for index, entry in enumerate(pod.spec.resource_claims):
         field = f"spec.resourceClaims[{index}]"
         if not entry.name or entry.name in names:
-            raise AdmissionError(pod, f"{field}.name", "each entry needs a name of its own")
+            raise AdmissionError(pod, f"{field}.name", "each entry needs a unique name")
         if bool(entry.resource_claim_name) == bool(entry.resource_claim_template_name):
             raise AdmissionError(pod, field, "set exactly one of resourceClaimName and resourceClaimTemplateName")
         names.add(entry.name)
@@ -98,13 +98,13 @@ def with_generated_claims(world: World, pod: Pod) -> Pod:
 
 
 def retry_claims(world: World) -> bool:
-    """Create the claims for which deleted ones made room in a quota. Return whether a pod now has all of its own."""
-    helped = False
+    """Retry the claims that could not be created, as quota may be free now. Return whether a pod got all its claims."""
+    unblocked = False
     for key in list(world.index(_Waiting).keys):
         if (pod := with_generated_claims(world, world.pods[key])) != world.pods[key]:
             world.put(pod)
-            helped |= creation_failure(pod) is None
-    return helped
+            unblocked |= creation_failure(pod) is None
+    return unblocked
 
 
 def _exists(world: World, pod: Pod, name: str) -> bool:

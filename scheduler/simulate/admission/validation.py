@@ -1,4 +1,4 @@
-"""Validates the fields of pods and claims that would otherwise be scheduled with a wrong meaning.
+"""Validates the pod and claim fields whose invalid values would give a misleading simulation.
 
 Each problem has the form "field: detail". Source: pkg/apis/core/validation/validation.go.
 """

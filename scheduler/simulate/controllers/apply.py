@@ -37,12 +37,12 @@ def apply_workload(old: Workload | None, new: Workload) -> Workload:
         revision=source.revision,
         applied_revision=source.applied_revision,
         revision_labels=old.revision_labels if same else _next_generation(old),
-        stored=old.stored and same and (old.kind != CRON_JOB or _run(old) == _run(new)),
+        stored=old.stored and same and (old.kind != CRON_JOB or _job_size(old) == _job_size(new)),
         changed=old.changed or not same,
     ).scaled(old.scale if keeps_scale else new.scale)
 
 
-def _run(cron_job: Workload) -> tuple[int, int | None]:
+def _job_size(cron_job: Workload) -> tuple[int, int | None]:
     return cron_job.replicas, cron_job.completions
 
 

@@ -82,7 +82,7 @@ class Controller:
         return self.deletion_order(pods)[:count] if count > 0 else []
 
     def deletion_order(self, pods: Sequence[Pod]) -> list[Pod]:
-        """Sort pods, the first to delete first."""
+        """Return the pods in deletion order."""
         return replica_order(pods, self.world.now)
 
     def new_pod(self, slot: Slot = None) -> Pod:
@@ -180,10 +180,10 @@ class Controller:
         workload = self.workload
         if not workload.revision:
             return renamed(workload.template, workload.template.metadata.name, "")
-        like = newest(pod for pod in self.pods() if pod.metadata.creation_timestamp and self.is_current(pod))
-        if like is None:
+        stored = newest(pod for pod in self.pods() if pod.metadata.creation_timestamp and self.is_current(pod))
+        if stored is None:
             return self._from_template()
-        return as_submitted(renamed(like, like.metadata.name, ""), workload.template)
+        return as_submitted(renamed(stored, stored.metadata.name, ""), workload.template)
 
     def _from_template(self) -> Pod:
         workload = self.workload

@@ -62,8 +62,8 @@ class DeploymentController(Controller):
     @cached_property
     def _paused_prototype(self) -> Pod | None:
         """A pod of the ReplicaSet that is scaled while the Deployment is paused, or None if there is none."""
-        if (like := newest(self.pods())) is not None:
-            return renamed(like, "", "")
+        if (latest := newest(self.pods())) is not None:
+            return renamed(latest, "", "")
         sets = sorted(
             self._ownership.children(self.workload.key), key=lambda each: each.revision == self.workload.revision
         )
@@ -78,8 +78,8 @@ class DeploymentController(Controller):
         owner = replace(
             workload.reference, kind=REPLICA_SET, name=f"{workload.name}-{digest}", uid=f"{workload.uid}-{digest}"
         )
-        if (like := newest(filter(self.is_current, self.pods()))) is not None:
-            digest, owner = like.metadata.labels.get(TEMPLATE_HASH, ""), controller_of(like.metadata) or owner
+        if (latest := newest(filter(self.is_current, self.pods()))) is not None:
+            digest, owner = latest.metadata.labels.get(TEMPLATE_HASH, ""), controller_of(latest.metadata) or owner
         pod = with_labels(workload.pod("", ""), {TEMPLATE_HASH: digest} if digest else {})
         return replace(pod, metadata=replace(pod.metadata, owner_references=(owner,)))
 

@@ -68,7 +68,7 @@ class JobController(Controller):
         return super().surplus() or [pod for pod in self.pods() if not self._in_range(pod)]
 
     def deletion_order(self, pods: Sequence[Pod]) -> list[Pod]:
-        """Sort pods, the first to delete first."""
+        """Return the pods in deletion order, starting with those whose index is out of range."""
         return sorted(job_order(pods), key=self._in_range)
 
     def _in_range(self, pod: Pod) -> bool:

@@ -21,13 +21,13 @@ _PHASES: Final = {"Pending": 0, "Unknown": 1, "Running": 2}
 
 
 def replica_order(pods: Sequence[Pod], now: float) -> list[Pod]:
-    """Sort a ReplicaSet's pods, the first to delete first (ActivePodsWithRanks)."""
+    """Return a ReplicaSet's pods in deletion order (ActivePodsWithRanks)."""
     on_node = Counter(pod.spec.node_name for pod in pods)
     return sorted(pods, key=lambda pod: _rank(pod, on_node[pod.spec.node_name], now))
 
 
 def job_order(pods: Sequence[Pod]) -> list[Pod]:
-    """Sort a Job's pods, the first to delete first (ActivePods)."""
+    """Return a Job's pods in deletion order (ActivePods)."""
     return sorted(
         pods,
         key=lambda pod: (*_state(pod), -_time(_ready_since(pod)), -_time(pod.metadata.creation_timestamp)),
@@ -53,14 +53,14 @@ def _rank(pod: Pod, on_node: int, now: float) -> tuple[object, ...]:
         *_state(pod),
         _cost(pod.metadata.annotations.get(DELETION_COST, "")),
         -on_node,
-        _age(_ready_since(pod), now),
-        _age(pod.metadata.creation_timestamp, now),
+        _age_bucket(_ready_since(pod), now),
+        _age_bucket(pod.metadata.creation_timestamp, now),
         pod.metadata.uid,
     )
 
 
-def _age(since: str | None, now: float) -> int:
-    """Ages that are alike count as one, by powers of two of nanoseconds; one that is not known is the youngest."""
+def _age_bucket(since: str | None, now: float) -> int:
+    """Return the age as the base-2 logarithm of nanoseconds, so that similar ages tie. An unknown age is youngest."""
     if not since:
         return -1
     age = (now - parse_time(since)) * 1e9

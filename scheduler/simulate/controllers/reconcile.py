@@ -46,7 +46,7 @@ def controller_for(world: World, workload: Workload) -> Controller:
 
 
 def reconcile(world: World) -> list[str]:
-    """Create and delete pods until each workload has its own, and return a sentence for each workload that changed.
+    """Create and delete pods until each workload has its desired pods. Return a message for each that changed.
 
     Outdated pods stay, and their workloads are listed in `world.rollouts`. A second call changes nothing.
     Raises AdmissionError, or ChangeError before it creates any pod if that would exceed a limit.
@@ -137,4 +137,4 @@ def _unapplied(ownership: Ownership, workload: Workload) -> Iterator[Finding]:
 def _describe(workload: Workload, before: int, after: int) -> str:
     if before:
         return f"Scaled {workload.title} from {before} to {after}."
-    return f"Made {after} pod{'' if after == 1 else 's'} of {workload.title}, which has none yet."
+    return f"Created {after} pod{'' if after == 1 else 's'} for {workload.title}, which had none."

@@ -55,7 +55,7 @@ class StatefulSetController(Controller):
         return int(match[2]) if match is not None else -1
 
     def missing(self) -> Sequence[Slot]:
-        """Return the ordinals without a pod. If only pods are known, so is only their number."""
+        """Return the ordinals without a pod. Without a template, return only enough to reach the replica count."""
         vacant = self._vacant_slots()
         return vacant if self.workload.revision else vacant[: len(super().missing())]
 
@@ -113,11 +113,11 @@ class StatefulSetController(Controller):
         """The claim templates by volume name, inferred from a pod's claims if only pods are known."""
         if self.workload.revision:
             return {claim.metadata.name: claim for claim in self.workload.claims}
-        like, templates = self.workload.template, {}
-        for volume in like.spec.volumes:
+        sample, templates = self.workload.template, {}
+        for volume in sample.spec.volumes:
             name = volume.persistent_volume_claim.claim_name if volume.persistent_volume_claim else ""
             claim = self.world.of(PersistentVolumeClaim).get((self.workload.namespace, name))
-            if claim is not None and name.endswith(suffix := f"-{like.metadata.name}"):
+            if claim is not None and name.endswith(suffix := f"-{sample.metadata.name}"):
                 metadata = ObjectMeta(
                     name=name.removesuffix(suffix), namespace=self.workload.namespace, labels=claim.metadata.labels
                 )

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 POD_CLAIM_NAME: Final = "resource.kubernetes.io/pod-claim-name"
 EXTENDED_CLAIM: Final = "resource.kubernetes.io/extended-resource-claim"
 CREATION_FAILED: Final = "FailedResourceClaimCreation"
-"""The type of a pod condition that stands for the controller's event. Its reason is the name of the template."""
+"""The pod condition type that represents the controller's event. Its reason is the template's name."""
 
 
 def claim_names(pod: Pod) -> Iterator[tuple[PodResourceClaim, str]]:
@@ -58,7 +58,7 @@ def alternatives(spec: ResourceClaimSpec) -> Iterator[tuple[ExactDeviceRequest, 
 
 
 def changes_requests(old: Any, new: Any) -> bool:
-    """Return whether a manifest asks for other devices than the stored claim or template that it is applied to."""
+    """Return whether a manifest requests different devices than the stored claim or template that it is applied to."""
     if not isinstance(new, ResourceClaim | ResourceClaimTemplate) or new.metadata.creation_timestamp:
         return False
     return bool(old.metadata.creation_timestamp) and _requested(old) != _requested(new)
@@ -92,7 +92,7 @@ def refers_to(reference: PodReference, pod: Pod) -> bool:
 def released(claim: ResourceClaim, is_gone: Callable[[PodReference], bool]) -> ResourceClaim | None:
     """Return the claim without the pods that are gone: `claim` itself if nothing changes, or None if it is deleted.
 
-    The last consumer takes the allocation with it. Unlike the controller, this does not require the scheduler's
+    Removing the last consumer clears the allocation. Unlike the controller, this does not require the scheduler's
     finalizer, which hand-written claims lack.
     """
     status = claim.status

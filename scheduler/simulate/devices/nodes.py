@@ -34,7 +34,7 @@ def report_unknown_nodes(world: World) -> None:
 
 
 def add_node_devices(world: World, like: Node, added: Sequence[Node]) -> None:
-    """Give each added node the slices that name `like`, in pools of its own, so that no device is allocated."""
+    """Copy the slices of node `like` to each added node, in new pools so that none of their devices is allocated."""
     slices, name = list(world.of(ResourceSlice).values()), like.metadata.name
     for each in slices:
         places: list[ResourceSliceSpec | Device] = [each.spec, *each.spec.devices]

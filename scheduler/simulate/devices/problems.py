@@ -20,13 +20,13 @@ if TYPE_CHECKING:
 
 
 def backed_resources(classes: Iterable[DeviceClass]) -> set[str]:
-    """Return the names of the extended resources that the classes stand for."""
+    """Return the names of the extended resources that the DeviceClasses back."""
     names = ((IMPLICIT_PREFIX + each.metadata.name, each.spec.extended_resource_name) for each in classes)
     return {name for pair in names for name in pair if name}
 
 
 def requested_among(pod: Pod, resources: set[str]) -> set[str]:
-    """Return those of the resources that a container of the pod requests."""
+    """Return the subset of `resources` that the pod's containers request."""
     containers = (*pod.spec.init_containers, *pod.spec.containers)
     return {name for each in containers for name in resources & each.resources.requests.keys()}
 

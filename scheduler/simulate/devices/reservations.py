@@ -36,7 +36,7 @@ def sync_reservations(world: World) -> None:
     """
     for pod in [pod for pod in world.pods.values() if uses_claims(pod) and not is_terminal(pod)]:
         if pod.spec.node_name or pod.status.phase:
-            pod = _identified(world, pod)
+            pod = _with_uid(world, pod)
         if pod.spec.node_name:
             _reserve(world, pod)
     for (namespace, _), claim in list(world.of(ResourceClaim).items()):
@@ -61,8 +61,8 @@ def _claims(world: World, pod: Pod) -> list[ResourceClaim]:
     return [claim for claim in found if claim is not None]
 
 
-def _identified(world: World, pod: Pod) -> Pod:
-    """Give a hand-written pod a UID: the one by which its claims know it, if there is one."""
+def _with_uid(world: World, pod: Pod) -> Pod:
+    """Give a hand-written pod a UID, reusing the one that its claims reference, if any."""
     if pod.metadata.uid:
         return pod
     references = (each for claim in _claims(world, pod) for each in (*claim.status.reserved_for, owning_pod(claim)))

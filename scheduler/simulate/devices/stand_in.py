@@ -1,4 +1,4 @@
-"""Plays the resource-claim controller and the device drivers while an in-memory cluster is scheduled."""
+"""Simulates the resource-claim controller and the device drivers for an in-memory cluster."""
 
 from __future__ import annotations
 

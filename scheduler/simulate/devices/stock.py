@@ -40,7 +40,10 @@ class DeviceStock:
         ]
 
     def by_node(self, claims: Sequence[ResourceClaim], nodes: Container[str]) -> Counter[str]:
-        """Count the free devices that a request of the claims selects, by node. Those that name none are under ""."""
+        """Count the free devices that the claims' requests select, by node.
+
+        Devices without a node name are under "".
+        """
         wanted = set(self._expressions(claims))
         return Counter(
             node
@@ -69,6 +72,6 @@ def own_claims(cluster: MemoryCluster, pod: Pod) -> list[ResourceClaim]:
 
 
 def held_devices(claim: ResourceClaim) -> Iterator[DeviceRequestAllocationResult]:
-    """Yield the devices that a claim keeps from others, which excludes those with admin access."""
+    """Yield the devices that are allocated to a claim, except those with admin access, which others can still use."""
     allocation = claim.status.allocation
     return (each for each in (allocation.devices.results if allocation else ()) if not each.admin_access)

@@ -1,4 +1,4 @@
-"""The objects of all inputs of a simulation, with later inputs laid over earlier ones."""
+"""Holds the objects of a simulation's inputs. Later inputs override earlier ones."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ class Manifests:
     - `replaced`: counts of objects that replaced earlier ones, by the source of the replacement.
     - `left_out`: the resources (by plural name) that could not be listed, and the consequence.
     - `notes`: other remarks on the input, one sentence each.
-    - `findings`: what could affect the answer and was not read. `unsupported` counts the `skipped` objects among them.
+    - `findings`: what could affect the result and was not read. `unsupported` counts the `skipped` objects among them.
     - `snapshots`: the header of each snapshot, by source.
     - `directories`: the inputs that are directories.
     - `namespace`: the namespace for documents that name none.
@@ -69,7 +69,7 @@ class Manifests:
         """The input, place and value of every object and workload, including replaced ones."""
         self._objects: dict[_Key, Model] = {}
         self._places: dict[_Key, str] = {}
-        self._here: dict[tuple[type, str, str, str], str] = {}
+        self._current_places: dict[tuple[type, str, str, str], str] = {}
         self._input = ""
         self._unknown: list[tuple[str, list[tuple[str, dict[str, Any]]]]] = [("", [])]
         """For each input, its name and the (place, document) pairs of kinds that are not built in."""
@@ -81,7 +81,7 @@ class Manifests:
 
     def begin(self, source: str) -> None:
         """Start a new input, whose objects override those of earlier inputs."""
-        self._here = {}
+        self._current_places = {}
         self._input = source
         self._unknown.append((source, []))
 
@@ -92,7 +92,7 @@ class Manifests:
         self.other_versions.add(value["apiVersion"])
 
     def declare(self, kinds: Sequence[Kind[Any]], live: Iterable[Model] = ()) -> None:
-        """Add the documents of these kinds, on top of the cluster's `live` objects. Raises ManifestError."""
+        """Add the documents of these kinds, overriding the cluster's `live` objects. Raises ManifestError."""
         for item in live:
             self._objects.setdefault(_key(item), item)
             self._added.append((CLUSTER, CLUSTER, item))
@@ -113,7 +113,7 @@ class Manifests:
         self.notes += [f"The input has no {kind}, which a plugin reads." for kind in missing]
 
     def add(self, place: str, item: Model) -> None:
-        """Add an object. Raises ManifestError if this input has one of its kind and name already."""
+        """Add an object. Raises ManifestError if the current input already has one of the same kind and name."""
         key = _key(item)
         self._register(place, (resource_of(type(item)).kind, *key[1:]), item)
         if key in self._objects:
@@ -136,12 +136,12 @@ class Manifests:
         self.workloads[workload.key] = apply_workload(old, workload)
 
     def _register(self, place: str, key: tuple[str, str, str], item: object) -> None:
-        if (first := self._here.get((type(item), *key))) is not None:
+        if (first := self._current_places.get((type(item), *key))) is not None:
             kind, namespace, name = key
             named = escape_line(f"{kind} {f'{namespace}/' if namespace else ''}{name}")
             hints = "".join(f"\n{finding}" for finding in self.findings if finding.message == KUSTOMIZATION)
-            raise ManifestError(f"{place}: {named} is there twice; it is in {first} as well{hints}")
-        self._here[type(item), *key] = place
+            raise ManifestError(f"{place}: {named} is defined twice; it is also in {first}{hints}")
+        self._current_places[type(item), *key] = place
         self._added.append((self._input, place, item))
         self.count += 1
 
@@ -153,7 +153,7 @@ class Manifests:
     def require_objects(self) -> None:
         """Raise ManifestError if no input had an object."""
         if not self.count:
-            raise ManifestError("the input is empty: there are no objects in it")
+            raise ManifestError("the input is empty: it contains no objects")
 
     def check_anonymized(self, *, has_other_input: bool = False) -> None:
         """Record a finding for each anonymized snapshot that is combined with other objects."""
@@ -165,8 +165,9 @@ class Manifests:
     def baseline(self, *, has_change: bool) -> Manifests:
         """Return the input as it was before the change. `has_change` is whether flags make a change.
 
-        That is the first input with nodes, plus the other inputs' objects that come from a cluster, except workloads.
-        If a single file is all there is, its new objects are the change, as are a directory's new pods and workloads.
+        The baseline is the first input with nodes, plus the other inputs' objects that come from a cluster, except
+        workloads. If the only input is one file, its new objects are the change. So are a directory's new pods and
+        workloads.
         """
         base = next((source for source, _, item in self._added if isinstance(item, Node)), None)
         is_alone = not has_change and all(source == base != CLUSTER for source, _, _ in self._added)
@@ -174,7 +175,7 @@ class Manifests:
         before = Manifests()
         for source, place, item in self._added:
             in_base = source == CLUSTER or (source == base and is_whole)
-            if (is_alone or source in self.directories) and _is_new_work(item):
+            if (is_alone or source in self.directories) and _is_new_pod_or_workload(item):
                 continue
             if source != before._input:
                 before.begin(source)
@@ -186,11 +187,11 @@ class Manifests:
         return before
 
     def place_of(self, item: Model) -> str:
-        """Where the object of this kind and name was read, "" if there is none."""
+        """Return where the object of this kind and name was read, or "" if it is not in the input."""
         return self._places.get(_key(item), "")
 
 
-def _is_new_work(item: Any) -> bool:
+def _is_new_pod_or_workload(item: Any) -> bool:
     """Return whether the item is a pod or workload that no API server has stored."""
     if isinstance(item, Model):
         return isinstance(item, Pod) and not is_stored(item)
@@ -211,6 +212,6 @@ _Key: TypeAlias = "tuple[type[Model], str, str]"
 
 def _key(item: Model) -> _Key:
     """Return an object's identity: type, namespace and name."""
-    metadata: Any = item.metadata  # type: ignore[attr-defined]  # every kind has it; their base class does not say so
+    metadata: Any = item.metadata  # type: ignore[attr-defined]  # every kind has it, but Model does not declare it
     namespace = (metadata.namespace or "default") if resource_of(type(item)).namespaced else ""
     return type(item), namespace, metadata.name

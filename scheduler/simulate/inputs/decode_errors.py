@@ -14,9 +14,9 @@ _WRONG_TYPE: Final = re.compile(r"Expected `(?P<wanted>[^`]+)`, got `(?P<got>boo
 
 
 def explained(problem: DecodeError, value: dict[str, Any]) -> str:
-    """What is wrong with an object, and in which field, down to the key of a map.
+    """Return a message that names the problem and its field, including the key of a map.
 
-    A decoder knows the map only ("metadata.labels[...]"); `value` is the object that it was given.
+    The decoder reports only the map ("metadata.labels[...]"), so the key is looked up in `value`, the decoder's input.
     """
     path, detail = problem.path, problem.detail
     found = _WRONG_TYPE.match(detail)

@@ -53,9 +53,9 @@ def decode_workload(place: str, value: dict[str, Any]) -> Workload | None:
 
 
 def decode_document(place: str, value: dict[str, Any], type_: type[Model], *, own: bool) -> Model:
-    """One object of a known type, with the API server's defaults. Raises ManifestError that names the field.
+    """Decode an object of a known type and apply the API server's defaults.
 
-    `own` allows to change `value`.
+    `own` permits modifying `value`. Raises ManifestError, which names the field.
     """
     metadata = value.get("metadata")
     name = metadata.get("name") if isinstance(metadata, dict) else None

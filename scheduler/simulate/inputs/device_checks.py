@@ -1,4 +1,4 @@
-"""Rejects the device objects that an API server would, where they would give a misleading simulation.
+"""Rejects invalid device objects, as an API server does, if they would give a misleading simulation.
 
 Source: pkg/apis/resource/validation/validation.go. CEL expressions are checked when a pod uses them.
 """
@@ -59,7 +59,7 @@ def _named(items: Iterable[Any], path: str) -> Iterator[tuple[str, Any]]:
     seen: set[str] = set()
     for here, item in _each(items, path):
         _require(item.name, f"{here}.name")
-        _require(item.name not in seen, f"{here}.name", f"{item.name!r} is there twice")
+        _require(item.name not in seen, f"{here}.name", f"{item.name!r} is a duplicate name")
         seen.add(item.name)
         yield here, item
 
@@ -114,7 +114,7 @@ def _check_request(request: ExactDeviceRequest, path: str) -> None:
         _require(toleration.operator in ("", "Equal", "Exists"), f"{here}.operator", "must be Equal or Exists")
 
 
-def _places(item: ResourceSliceSpec | Device) -> int:
+def _node_selections(item: ResourceSliceSpec | Device) -> int:
     return bool(item.node_name) + (item.node_selector is not None) + item.all_nodes
 
 
@@ -124,12 +124,12 @@ def _check_slice(spec: ResourceSliceSpec, *, stored: bool) -> None:
     detail = "must be the number of the pool's slices, at least 1"
     _require(spec.pool.resource_slice_count > 0, "spec.pool.resourceSliceCount", detail)
     detail = "set exactly one of nodeName, nodeSelector, allNodes and perDeviceNodeSelection"
-    _require(_places(spec) + spec.per_device_node_selection == 1, "spec", detail)
+    _require(_node_selections(spec) + spec.per_device_node_selection == 1, "spec", detail)
     for here, counters in _named(spec.shared_counters, "spec.sharedCounters"):
         _check_quantities(((name, each.value) for name, each in counters.counters.items()), f"{here}.counters")
     for here, device in _named(spec.devices, "spec.devices"):
         detail = "set one of nodeName, nodeSelector and allNodes with perDeviceNodeSelection, and none without it"
-        _require(_places(device) == spec.per_device_node_selection, here, detail)
+        _require(_node_selections(device) == spec.per_device_node_selection, here, detail)
         _check_device(device, here)
         # A cluster may store attributes and effects of types that are not read.
         if not stored:

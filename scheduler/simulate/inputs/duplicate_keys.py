@@ -1,4 +1,4 @@
-"""Decides what a repeated key in a YAML or JSON mapping means."""
+"""Handles duplicate keys in YAML and JSON mappings."""
 
 from __future__ import annotations
 

@@ -9,7 +9,7 @@ from scheduler.config.errors import ConfigError, plain
 
 
 def read_text(path: str) -> str:
-    """The text of a file. Raises ConfigError that says what is in the way."""
+    """Return the text of a file. Raises ConfigError if it cannot be read or decoded."""
     try:
         return to_utf8(Path(path).read_bytes()).decode()
     except OSError as exc:

@@ -37,10 +37,10 @@ _as_head: Final = msgspec.json.Decoder(_Head).decode
 
 
 def json_values(text: bytes, warnings: list[str] | None = None) -> list[Any] | None:
-    """The JSON values that a text consists of, one after another; None if it is not JSON (YAML in flow style, say).
+    """Parse concatenated JSON values. Return None if the text is not JSON, such as flow-style YAML.
 
-    Where one list is all there is, as kubectl writes it, items that are as an API server stores them are objects
-    already (`Model`). Duplicate keys elsewhere go to `warnings`. Raises ValueError for NaN and for joined objects.
+    If the text is a single list, as kubectl writes it, items in the API server's stored form are decoded directly into
+    `Model` objects. Duplicate keys elsewhere go to `warnings`. Raises ValueError for NaN and for joined objects.
     """
     hook = partial(_check_keys, [] if warnings is None else warnings)
     checker = json.JSONDecoder(
@@ -58,7 +58,7 @@ def json_values(text: bytes, warnings: list[str] | None = None) -> list[Any] | N
             return [{"apiVersion": listed.api_version, "kind": listed.kind, "items": items}]
     except (msgspec.DecodeError, RecursionError):
         pass
-    return _one_by_one(text.decode(), checker)
+    return _parse_concatenated(text.decode(), checker)
 
 
 def _check_finite(text: str) -> None:
@@ -79,7 +79,7 @@ def _check_keys(warnings: list[str], pairs: list[tuple[str, Any]]) -> None:
 
 
 def _item(raw: msgspec.Raw, api_version: str, kind: str) -> Any:
-    """One item of a list; where it does not say what it is the list does. Raises DecodeError, RecursionError."""
+    """Decode a list item, whose apiVersion and kind default to the list's. Raises DecodeError and RecursionError."""
     try:
         head = _as_head(raw)
     except msgspec.ValidationError:  # not an object
@@ -93,19 +93,19 @@ def _item(raw: msgspec.Raw, api_version: str, kind: str) -> Any:
     return found if found is not None else msgspec.json.decode(raw)
 
 
-def _one_by_one(text: str, checker: json.JSONDecoder) -> list[Any] | None:
+def _parse_concatenated(text: str, checker: json.JSONDecoder) -> list[Any] | None:
     values: list[Any] = []
-    place = _end_of_space(text, 0)
+    position = _skip_whitespace(text, 0)
     try:
-        while place < len(text):
-            _, end = checker.raw_decode(text, place)
-            values.append(json.loads(text[place:end]))
-            place = _end_of_space(text, end)
+        while position < len(text):
+            _, end = checker.raw_decode(text, position)
+            values.append(json.loads(text[position:end]))
+            position = _skip_whitespace(text, end)
     except (json.JSONDecodeError, RecursionError):
         return None
     return values
 
 
-def _end_of_space(text: str, place: int) -> int:
-    found = _SPACE.match(text, place)
-    return place if found is None else found.end()
+def _skip_whitespace(text: str, position: int) -> int:
+    found = _SPACE.match(text, position)
+    return position if found is None else found.end()

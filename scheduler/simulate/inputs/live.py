@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from scheduler.client.auth import Connection
     from scheduler.simulate.progress import Progress
 
-_PAGE: Final = 500
+_PAGE_SIZE: Final = 500
 _DEVICES: Final[tuple[kinds.Resource[Any], ...]] = tuple(map(kinds.resource_for_kind, DEVICE_KINDS))
 READ: Final[tuple[kinds.Resource[Any], ...]] = (
     kinds.NODES,
@@ -43,7 +43,7 @@ READ: Final[tuple[kinds.Resource[Any], ...]] = (
     *dict.fromkeys((*LOOKED_UP, *_DEVICES)),
     kinds.PODS,
 )
-"""All that scheduling reads, in the order in which it is asked for."""
+"""The resources that scheduling reads, in the order in which they are listed."""
 _ADMISSION: Final[tuple[kinds.Resource[Any], ...]] = tuple(kinds.resource(type_) for type_ in ADMISSION_KINDS)
 _WORKLOADS: Final[tuple[kinds.Resource[Any], ...]] = tuple(
     kinds.Resource(dict, kind, f"{kind.lower()}s", version.partition("/")[0], "v1", namespaced=True)
@@ -51,11 +51,11 @@ _WORKLOADS: Final[tuple[kinds.Resource[Any], ...]] = tuple(
     if (version, kind) not in KINDS
 )
 READ_FOR_CREATION: Final = (*_ADMISSION, *_WORKLOADS)
-"""The further kinds that admission and the controllers read."""
-_NEEDED: Final = (kinds.NODES, kinds.PODS)
+"""The additional resources that admission and the controllers read."""
+_REQUIRED: Final = (kinds.NODES, kinds.PODS)
 _SPREADING: Final = "default spread constraints ignore them"
 _VOLUMES: Final = "pods with volumes may get wrong results"
-_WITHOUT: Final[dict[kinds.Resource[Any], str]] = {
+_EFFECT_IF_UNREAD: Final[dict[kinds.Resource[Any], str]] = {
     **dict.fromkeys(_ADMISSION, "they may change or reject new pods unnoticed"),
     **dict.fromkeys(_WORKLOADS, "their templates and update strategies are unknown"),
     kinds.resource(LimitRange): "new pods get no default requests or limits",
@@ -74,10 +74,10 @@ _WITHOUT: Final[dict[kinds.Resource[Any], str]] = {
     kinds.RESOURCE_CLAIM_TEMPLATES: "new pods get no claims from them",
     kinds.RESOURCE_CLAIMS: "allocated devices count as free",
 }
-"""What it means for the simulation that a kind can't be read; the kinds that aren't here are about volumes."""
+"""The effect on the simulation if a kind cannot be read. Kinds that are not listed here concern volumes."""
 _READ_ERRORS: Final = (ApiError, TransportError, AuthError, DecodeError, msgspec.DecodeError)
 _FORBIDDEN: Final = 403
-_NOT_THERE: Final = 404
+_NOT_FOUND: Final = 404
 _EXPIRED: Final = 410
 
 
@@ -95,7 +95,7 @@ class Live(msgspec.Struct, frozen=True):
 
     @property
     def notes(self) -> list[str]:
-        """A sentence for each kind that the user has no right to list, and one for those that are not served."""
+        """A note for each kind that the user has no permission to list, and one for the kinds that are not served."""
         notes = [
             f"Skipped because you have no permission to list {plural} in all namespaces: {meaning}."
             for plural, meaning in self.left_out.items()
@@ -124,7 +124,7 @@ async def read_cluster(
     finished_members: bool = False,
     creation: bool = False,
 ) -> Live:
-    """All objects that scheduling reads. Raises ManifestError if the cluster can't be read."""
+    """List all objects that scheduling reads. Raises ManifestError if the cluster cannot be read."""
     return await read_all(
         await _connect(kubeconfig, context), progress, finished_members=finished_members, creation=creation
     )
@@ -144,8 +144,8 @@ async def read_kinds(kubeconfig: str, context: str, declared: Sequence[Kind[Any]
                 if kind.optional and isinstance(exc, ApiError) and exc.is_not_found:
                     continue  # The running scheduler sees no such objects either.
                 fixes = {
-                    _FORBIDDEN: _missing_right(resource, str(exc)),
-                    _NOT_THERE: f"{kind} is not served in version {resource.version}; {kinds.CRD_FIX}",
+                    _FORBIDDEN: _permission_message(resource, str(exc)),
+                    _NOT_FOUND: f"{kind} is not served in version {resource.version}; {kinds.CRD_FIX}",
                     HTTPStatus.SERVICE_UNAVAILABLE: f"{kind} is unavailable: {exc}",
                 }
                 message = fixes.get(exc.status) if isinstance(exc, ApiError) else None
@@ -165,15 +165,15 @@ async def _connect(kubeconfig: str, context: str) -> Connection:
 async def read_all(
     connection: Connection, progress: Progress = unseen, *, finished_members: bool = False, creation: bool = False
 ) -> Live:
-    """All objects that scheduling reads, over a connection. Raises ManifestError if they can't be read.
+    """List all objects that scheduling reads over a connection. Raises ManifestError if they cannot be read.
 
-    Nodes and pods are needed. Other kinds are left out where the user has no right to list them.
-    `finished_members` adds the finished pods of PodGroups, which count towards their gangs.
-    `creation` adds the workloads and the kinds that admission reads.
+    Nodes and pods are required. Other kinds are skipped if the user has no permission to list them. `finished_members`
+    adds the finished pods of PodGroups, which count towards their gangs. `creation` adds the workloads and the kinds
+    that admission reads.
     """
     found: list[Model] = []
     workloads: list[Workload] | None = [] if creation else None
-    refused: dict[kinds.Resource[Any], str] = {}
+    forbidden: dict[kinds.Resource[Any], str] = {}
     unserved: list[str] = []
     async with Session(connection, qps=0) as session:
         for resource in (*READ, *READ_FOR_CREATION) if creation else READ:
@@ -181,28 +181,30 @@ async def read_all(
                 found += await _list(session, resource, progress, finished=finished_members, workloads=workloads)
             except _READ_ERRORS as exc:
                 status = exc.status if isinstance(exc, ApiError) else 0
-                if status == _NOT_THERE and resource in _DEVICES:
+                if status == _NOT_FOUND and resource in _DEVICES:
                     unserved.append(resource.plural)
                 elif status == _FORBIDDEN:
-                    refused[resource] = str(exc)
+                    forbidden[resource] = str(exc)
                 else:
                     raise ManifestError(f"cluster {connection.base_url}: {resource.plural}: {exc}") from exc
         version = await read_version(session)
-    if problems := [_missing_right(resource, refused[resource]) for resource in _NEEDED if resource in refused]:
+    if problems := [
+        _permission_message(resource, forbidden[resource]) for resource in _REQUIRED if resource in forbidden
+    ]:
         raise ManifestError("\n".join(f"cluster {connection.base_url}: {problem}" for problem in problems))
     if finished_members:
         found = [item for item in found if not isinstance(item, Pod) or _is_relevant(item)]
     return Live(
         found,
-        {resource.plural: _WITHOUT.get(resource, _VOLUMES) for resource in refused},
+        {resource.plural: _EFFECT_IF_UNREAD.get(resource, _VOLUMES) for resource in forbidden},
         version,
         connection.namespace,
         workloads or [],
-        unserved if unserved and any(map(_shows_devices, found)) else [],
+        unserved if unserved and any(map(_involves_devices, found)) else [],
     )
 
 
-def _shows_devices(item: Model) -> bool:
+def _involves_devices(item: Model) -> bool:
     return isinstance(item, ResourceSlice) or (isinstance(item, Pod) and bool(item.spec.resource_claims))
 
 
@@ -210,11 +212,11 @@ def _is_relevant(pod: Pod) -> bool:
     return not is_terminal(pod) or GROUP_ANNOTATION in pod.metadata.annotations or bool(pod.spec.scheduling_group)
 
 
-def _missing_right(resource: kinds.Resource[Any], refusal: str) -> str:
-    group = f'apiGroups: ["{resource.group}"], resources: ["{resource.plural}"], verbs: ["list"]'
+def _permission_message(resource: kinds.Resource[Any], response: str) -> str:
+    rule = f'apiGroups: ["{resource.group}"], resources: ["{resource.plural}"], verbs: ["list"]'
     return (
         f"you have no permission to list {resource.plural} in all namespaces, which a simulation needs. "
-        f"A ClusterRole with {group} gives it. The server says: {refusal}"
+        f"A ClusterRole with {rule} grants it. The API server's response: {response}"
     )
 
 
@@ -232,18 +234,18 @@ async def _list(
     unfinished = resource is kinds.PODS and not finished
     selector = f"&fieldSelector={quote(kinds.UNFINISHED_PODS.field, safe='')}" if unfinished else ""
     token = ""
-    limit = _PAGE
-    what = f"reading {resource.plural}"
+    limit = _PAGE_SIZE
+    activity = f"reading {resource.plural}"
     while True:
         query = f"?limit={limit}{selector}" + (f"&continue={quote(token, safe='')}" if token else "")
         try:
             page = msgspec.json.decode(await session.request("GET", resource.path() + query), type=_Page)
         except ApiError as exc:
-            if exc.status == _NOT_THERE and (resource.kind in OPTIONAL or resource in READ_FOR_CREATION):
+            if exc.status == _NOT_FOUND and (resource.kind in OPTIONAL or resource in READ_FOR_CREATION):
                 return []  # a server without this kind
             if exc.status != _EXPIRED or not token:
                 raise
-            # The rest of the list has changed too much meanwhile: take all of it at once.
+            # The continue token has expired, so list everything again in one request.
             items, templates, token, limit = [], [], "", 0
             continue
         if workloads is not None and resource.kind in API_VERSIONS:
@@ -252,7 +254,7 @@ async def _list(
             items += [decode_as(resource.type, raw) for raw in page.items]
         left = page.metadata.remaining_item_count
         done = len(items or templates)
-        progress(what, done, None if left is None else done + left)
+        progress(activity, done, None if left is None else done + left)
         token = page.metadata.next_token
         if not token:
             if workloads is not None:

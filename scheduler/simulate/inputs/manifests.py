@@ -35,8 +35,8 @@ __all__ = ["STDIN", "ManifestError", "Manifests", "read_manifests"]
 
 STDIN: Final = "-"
 _LIST: Final = "List"
-_ZSTD: Final = b"\x28\xb5\x2f\xfd"
-"""How a snapshot begins, as does whatever zstd has compressed."""
+_ZSTD_MAGIC: Final = b"\x28\xb5\x2f\xfd"
+"""The first bytes of any zstd stream, and therefore of a snapshot."""
 
 
 def read_manifests(
@@ -44,7 +44,7 @@ def read_manifests(
 ) -> Manifests:
     """Read files, directories (their .yaml, .yml and .json files), "-" for standard input, and snapshots.
 
-    Each input is laid over the earlier ones and over `over`. Raises ManifestError for an invalid or empty input.
+    Each input overrides the earlier ones and `over`. Raises ManifestError for an invalid or empty input.
     """
     found = over if over is not None else Manifests()
     for path in paths:
@@ -56,21 +56,21 @@ def read_manifests(
         if path != STDIN and Path(path).is_dir():
             found.directories.add(path)
         if not any(counts):
-            raise ManifestError(f"{'standard input' if path == STDIN else path}: empty; there are no objects in it")
+            raise ManifestError(f"{'standard input' if path == STDIN else path}: empty; it contains no objects")
     return found
 
 
 def _read_stream(found: Manifests, source: str, stream: BufferedReader, progress: Progress) -> int:
     """Add the objects of one file, and return the number of its documents."""
     progress(f"reading {source}", 0, None)
-    if stream.peek(len(_ZSTD))[: len(_ZSTD)] == _ZSTD:
+    if stream.peek(len(_ZSTD_MAGIC))[: len(_ZSTD_MAGIC)] == _ZSTD_MAGIC:
         take_snapshot(found, source, stream, progress)
         return 1
     count, before = 0, (found.count, found.config)
     for place, value, own in parse_documents(source, stream.read(), found.findings):
         count += 1
         try:
-            _take(found, place, value, own=own)
+            _add_value(found, place, value, own=own)
         except RecursionError as exc:
             raise ManifestError(f"{place}: nested too deeply") from exc
     if (found.count, found.config) == before:  # a failed `kubectl get -o yaml` prints an empty List
@@ -97,16 +97,16 @@ def add_document(found: Manifests, place: str, value: Any) -> None:
         json.dumps(value, allow_nan=False, skipkeys=True, default=lambda _: None)
     except (ValueError, RecursionError) as exc:
         raise ManifestError(f"{place}: {exc}") from exc
-    _take(found, place, value, own=False)
+    _add_value(found, place, value, own=False)
 
 
-def _take(found: Manifests, place: str, value: Any, *, own: bool) -> None:
+def _add_value(found: Manifests, place: str, value: Any, *, own: bool) -> None:
     if isinstance(value, Model):
         found.add(place, value)
         return
     if isinstance(value, list):
         for index, item in enumerate(value):
-            _take(found, f"{place}, item {index}", item, own=own)
+            _add_value(found, f"{place}, item {index}", item, own=own)
         return
     if not isinstance(value, dict):
         raise ManifestError(f"{place}: not a Kubernetes object but {_json_type(value)}")
@@ -114,25 +114,25 @@ def _take(found: Manifests, place: str, value: Any, *, own: bool) -> None:
     for field, given in (("apiVersion", api_version), ("kind", kind)):
         if not isinstance(given, str) or not given:
             raise ManifestError(
-                f"{place}: {field}: {'missing' if given is None else 'not a name'}; every object needs one"
+                f"{place}: {field}: {'missing' if given is None else 'not a valid name'}; every object needs one"
             )
     assert isinstance(api_version, str)
     assert isinstance(kind, str)
     if kind.endswith(_LIST) and isinstance(value.get("items", []), list | None):
-        _take_items(found, place, value, api_version, kind.removesuffix(_LIST), own=own)
+        _add_items(found, place, value, api_version, kind.removesuffix(_LIST), own=own)
     elif is_scheduler_config(value):
         if found.config is not None:
             raise ManifestError(f"{place}: a second KubeSchedulerConfiguration; the first is in {found.config[0]}")
         found.config = (place, value)
     else:
-        _take_object(found, place, value, KINDS.get((api_version, kind)), own=own)
+        _add_object(found, place, value, KINDS.get((api_version, kind)), own=own)
 
 
-def _take_object(found: Manifests, place: str, value: dict[str, Any], type_: type[Model] | None, *, own: bool) -> None:
+def _add_object(found: Manifests, place: str, value: dict[str, Any], type_: type[Model] | None, *, own: bool) -> None:
     value = _with_identity(found, value, type_)
     has_workload = is_workload(value["apiVersion"], value["kind"])
     if has_workload:
-        _take_workload(found, place, value, has_model=type_ is not None)
+        _add_workload(found, place, value, has_model=type_ is not None)
     if type_ is None:
         found.set_aside(place, value)
         if not has_workload:
@@ -147,7 +147,7 @@ def _take_object(found: Manifests, place: str, value: dict[str, Any], type_: typ
         _report(found, place, value, field_problems(type_, value))
 
 
-def _take_workload(found: Manifests, place: str, value: dict[str, Any], *, has_model: bool) -> None:
+def _add_workload(found: Manifests, place: str, value: dict[str, Any], *, has_model: bool) -> None:
     workload = decode_workload(place, value)
     problems = field_problems(WorkloadFields, value)
     if workload is not None:
@@ -177,12 +177,12 @@ def _with_identity(found: Manifests, value: dict[str, Any], type_: type[Model] |
     return {**value, "metadata": metadata | added} if added else value
 
 
-def _take_items(found: Manifests, place: str, value: dict[str, Any], api_version: str, kind: str, *, own: bool) -> None:
-    """The items of a list; those of a list of one kind (PodList) need not repeat what they are."""
+def _add_items(found: Manifests, place: str, value: dict[str, Any], api_version: str, kind: str, *, own: bool) -> None:
+    """Add the items of a list. Items of a typed list, such as a PodList, may omit their apiVersion and kind."""
     for index, item in enumerate(value.get("items") or ()):
         if isinstance(item, dict) and kind:
             item = {"apiVersion": api_version, "kind": kind, **item}
-        _take(found, f"{place}, items[{index}]", item, own=own)
+        _add_value(found, f"{place}, items[{index}]", item, own=own)
 
 
 def _json_type(value: Any) -> str:

@@ -36,12 +36,12 @@ _INTEGER: Final = re.compile(r"([-+]?)(?:0[xX]([0-9a-fA-F]+)|0[bB]([01]+)|0[oO]?
 _BASES: Final = (16, 2, 8, 10)
 _FLOAT: Final = re.compile(r"[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?")
 _NUMBERS_BEGIN: Final = frozenset("0123456789+-.")
-_WHOLE: Final = 1e21
+_EXPONENT_THRESHOLD: Final = 1e21
 """Whole numbers below this are written to JSON without an exponent."""
 
 
 class YamlError(ValueError):
-    """A text that is not YAML, or that no JSON corresponds to; `line` and `column` count from 1, 0 if unknown."""
+    """The text is invalid YAML or has no JSON equivalent. `line` and `column` start at 1, and are 0 if unknown."""
 
     def __init__(self, detail: str, line: int = 0, column: int = 0) -> None:
         super().__init__(detail)
@@ -63,7 +63,7 @@ def documents(text: str, warnings: list[str] | None = None) -> Iterator[tuple[in
 
 
 def plain_scalar(text: str) -> Any:
-    """What an unquoted scalar means: a text, number, boolean or None."""
+    """Convert an unquoted scalar to a string, number, boolean or None."""
     if text in _WORDS:
         return _WORDS[text]
     if text[0] not in _NUMBERS_BEGIN:
@@ -78,7 +78,7 @@ def plain_scalar(text: str) -> Any:
                 return number
     if _FLOAT.fullmatch(digits):
         value = float(digits)
-        return int(value) if value.is_integer() and abs(value) < _WHOLE else value
+        return int(value) if value.is_integer() and abs(value) < _EXPONENT_THRESHOLD else value
     return text
 
 
@@ -110,7 +110,7 @@ class _Reader:
 
     def _value(self, event: Any) -> Any:
         if isinstance(event, yaml.AliasEvent):
-            return self._repeated(event)
+            return self._alias(event)
         built, characters = self._built, self._characters
         self._built += 1
         if isinstance(event, yaml.ScalarEvent):
@@ -124,16 +124,16 @@ class _Reader:
             self._anchors[event.anchor] = value, self._built - built, self._characters - characters
         return value
 
-    def _repeated(self, event: Any) -> Any:
+    def _alias(self, event: Any) -> Any:
         if event.anchor not in self._anchors:
-            raise _at(event, f"anchor '{event.anchor}' is not known here, or is of a value that contains itself")
+            raise _error_at(event, f"anchor '{event.anchor}' is undefined, or its value contains itself")
         value, size, characters = self._anchors[event.anchor]
         self._built += size
         self._characters += characters
         try:
             self._budget.spend(size, characters)
         except ValueError as exc:
-            raise _at(event, str(exc)) from exc
+            raise _error_at(event, str(exc)) from exc
         return value
 
     def _scalar(self, event: Any) -> Any:
@@ -148,7 +148,7 @@ class _Reader:
         else:
             return text
         if isinstance(value, float) and not math.isfinite(value):
-            raise _at(event, f"{text} is not a valid JSON number")
+            raise _error_at(event, f"{text} is not a valid JSON number")
         return value
 
     def _sequence(self) -> list[Any]:
@@ -176,7 +176,7 @@ class _Reader:
         try:
             self._warnings.append(f"line {event.start_mark.line + 1}: {duplicate_key_warning(key, mapping)}")
         except JoinedObjectsError as exc:
-            raise _at(event, str(exc)) from exc
+            raise _error_at(event, str(exc)) from exc
 
     def _key(self, event: Any) -> str:
         key = self._value(event)
@@ -186,15 +186,15 @@ class _Reader:
             return "true" if key else "false"
         if isinstance(key, int | float):
             return f"{key:g}" if isinstance(key, float) else str(key)
-        raise _at(event, "a key must be a string, a number or a boolean")
+        raise _error_at(event, "a key must be a string, a number or a boolean")
 
     def _merged(self, event: Any) -> list[dict[str, Any]]:
         value = self._value(event)
         values = value if isinstance(value, list) else [value]
         if not all(isinstance(item, dict) for item in values):
-            raise _at(event, "map merge requires map or sequence of maps as the value")
+            raise _error_at(event, "map merge requires map or sequence of maps as the value")
         return values
 
 
-def _at(event: Any, detail: str) -> YamlError:
+def _error_at(event: Any, detail: str) -> YamlError:
     return YamlError(detail, event.start_mark.line + 1, event.start_mark.column + 1)

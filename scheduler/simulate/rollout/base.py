@@ -79,7 +79,10 @@ class Rollout(ABC):
         return not self._controller.is_current(pod)
 
     def _resolve(self, surge: int | str, unavailable: int | str, *, round_up: bool) -> tuple[int, int]:
-        """Return maxSurge and maxUnavailable as counts, given their defaults and how the latter is rounded."""
+        """Return maxSurge and maxUnavailable as counts.
+
+        The arguments are defaults; `round_up` is for maxUnavailable.
+        """
         given = self.workload.strategy.rolling_update
         surge = scaled(surge if given.max_surge is None else given.max_surge, self.wanted)
         unavailable = unavailable if given.max_unavailable is None else given.max_unavailable

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from scheduler.simulate.world import World
 
 _RANKINGS: Final = 16
-"""Old pods are ranked again after one in this many was deleted. Ranking at every step would be quadratic."""
+"""Old pods are ranked again once 1/_RANKINGS of the pods are deleted. Ranking at every step would be quadratic."""
 
 
 class DeploymentRollout(Rollout):

@@ -1,4 +1,4 @@
-"""Keeps a World, on which controllers and admission work, equal to the cluster that the scheduler watches."""
+"""Keeps the World that controllers and admission use in sync with the cluster that the scheduler watches."""
 
 from __future__ import annotations
 

@@ -67,7 +67,7 @@ class RolloutRunner:
         return retry_claims(self.world) or bool(self._active)
 
     def findings(self) -> list[Finding]:
-        """Return the outcome of each rollout, and what admission found on the way."""
+        """Return the outcome of each rollout, and the findings that admission added during the rollouts."""
         found = (finding for finding in self.world.findings if finding not in self._known_findings)
         return [*found, *map(self._outcome, self._rollouts)]
 

@@ -33,7 +33,7 @@ SUFFIX: Final = ".tar.zst"
 API_VERSION: Final = "snapshot.berth.dev/v1"
 KIND: Final = "Snapshot"
 MOST_BYTES: Final = MAX_UNPACKED_BYTES
-"""What a snapshot may come to when it is unpacked."""
+"""The maximum size of an unpacked snapshot."""
 _HEAD: Final = "snapshot.json"
 _CUSTOM: Final = "custom.json"
 _WORKLOADS: Final = "workloads.json"
@@ -41,7 +41,7 @@ _BY_FILE: Final = {f"{resource.plural}.json": resource for resource in RESOURCES
 
 
 class About(msgspec.Struct, frozen=True, rename="camel"):
-    """What a snapshot is: when it was taken, of how many objects, what was not seen, and whether names are real."""
+    """A snapshot's metadata: its time, object counts, omitted kinds, and whether it is anonymized."""
 
     api_version: str = API_VERSION
     kind: str = KIND
@@ -125,12 +125,12 @@ def _list_file(name: str, lines: list[bytes]) -> bytes:
 def read_snapshot(
     stream: BinaryIO, source: str, *, most_bytes: int = MOST_BYTES, progress: Progress = unseen
 ) -> tuple[About, list[tuple[str, Any]]]:
-    """What a snapshot is, and its objects with the place that each was read from.
+    """Return a snapshot's metadata, and its objects with the location that each was read from.
 
     Objects of plugin-declared kinds are returned as dicts, and workloads as `Workload`.
 
-    Nothing in it is trusted: files of other names, links, and more than `most_bytes` are refused, and nothing is ever
-    written. Raises ManifestError, which names `source`.
+    The snapshot is untrusted: unknown file names, links and more than `most_bytes` are rejected, and nothing is written
+    to disk. Raises ManifestError, which names `source`.
     """
     about: About | None = None
     found: list[tuple[str, Any]] = []
@@ -147,7 +147,7 @@ def read_snapshot(
         found.clear()
         raise ManifestError(f"{source}: the snapshot is too large for the available memory") from exc
     if about is None:
-        raise ManifestError(f"{source}: not a Berth snapshot: there is no {_HEAD} in it")
+        raise ManifestError(f"{source}: not a Berth snapshot: it contains no {_HEAD}")
     return about, found
 
 
@@ -158,7 +158,9 @@ def _about(source: str, content: bytes) -> About:
         raise ManifestError(f"{source}: {_HEAD}: {exc}") from exc
     if (about.api_version, about.kind) != (API_VERSION, KIND):
         shown = f"apiVersion {about.api_version!r} and kind {about.kind!r}"
-        raise ManifestError(f"{source}: {_HEAD}: {shown} are of another kind of file, or of a newer Berth")
+        raise ManifestError(
+            f"{source}: {_HEAD}: {shown} are not supported; this is not a snapshot, or it needs a newer Berth"
+        )
     return about
 
 

@@ -102,7 +102,7 @@ KEPT: Final = frozenset(
         "Workload.owner",
     }
 )
-"""Fields of enum values, amounts and times. A value stays only if the allowlist has it."""
+"""Fields that hold enum values, amounts and times. A value is kept only if the allowlist has it."""
 
 SIMPLE: Final = {
     "AWSElasticBlockStoreVolumeSource.volume_id": "path",
@@ -154,4 +154,4 @@ SIMPLE: Final = {
     "Workload.revision": kinds.HASH,
     "Workload.uid": "uid",
 }
-"""Fields that are the name of something, by what they name."""
+"""Fields that hold a name, mapped to the kind of that name."""

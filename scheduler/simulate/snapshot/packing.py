@@ -83,7 +83,7 @@ def unpack(stream: BinaryIO, source: str, allowed: Container[str], max_bytes: in
                     if not member.isreg() or member.size < 0 or member.name not in allowed:
                         raise ManifestError(f"{source}: {member.name[:80]!r} is not allowed in a snapshot")
                     if member.name in seen:
-                        raise ManifestError(f"{source}: {member.name} is in it twice")
+                        raise ManifestError(f"{source}: {member.name} appears twice in the snapshot")
                     seen.add(member.name)
                     budget.spend(size=member.size)
                     reader.allowance += member.size

@@ -19,30 +19,30 @@ ZONE: Final = "zone"
 ZONE_PART: Final = "zonepart"
 
 Part = tuple[str, str]
-"""A kind of thing and a name of it; or "" and a text that stays as it is."""
+"""One part of a derived name: a (kind, name) pair, or ("", literal text)."""
 
 
 class Names(Protocol):
-    """What a name is to be written as."""
+    """Maps real names to the names that a snapshot stores."""
 
     def name(self, kind: str, real: str) -> str:
-        """The name to write; "" stays ""."""
+        """Return the name to write. An empty name stays empty."""
 
     def made_of(self, kind: str, real: str, *parts: Part) -> str:
-        """The name to write for one that others are in: it is made of theirs."""
+        """Return the name to write for a derived name, which is built from the names of its `parts`."""
 
     def number(self, key: str) -> None:
-        """Integers that are values of this label are compared as numbers."""
+        """Mark a label or taint key whose integer values are compared as numbers."""
 
     def keeps(self, key: str, value: str) -> bool:
-        """Whether a label's value stays as it is, since it is a number that others are compared with."""
+        """Return whether a label value must stay unchanged because it is compared as a number."""
 
     def knows(self, kind: str, real: str) -> bool:
-        """Whether there is anything of this kind and name."""
+        """Return whether this name is known for this kind."""
 
 
 class Collected:
-    """Gathers all names, and changes none; then makes pseudonyms of them."""
+    """The first pass of anonymization: collects all names unchanged, and then assigns their pseudonyms."""
 
     def __init__(self) -> None:
         self._names: dict[str, set[str]] = {}
@@ -50,12 +50,12 @@ class Collected:
         self._numbers: set[str] = set()
 
     def name(self, kind: str, real: str) -> str:
-        """Notes the name."""
+        """Record the name and return it unchanged."""
         self._names.setdefault(kind, set()).add(real)
         return real
 
     def made_of(self, kind: str, real: str, *parts: Part) -> str:
-        """Notes what the name is made of."""
+        """Record the parts of a derived name and return it unchanged."""
         self._composed[kind, real] = parts
         for part_kind, text in parts:
             if part_kind:
@@ -63,15 +63,15 @@ class Collected:
         return real
 
     def number(self, key: str) -> None:
-        """Notes the key."""
+        """Record a key whose values are compared as numbers."""
         self._numbers.add(key)
 
-    def keeps(self, key: str, value: str) -> bool:  # noqa: ARG002 (the protocol's)
-        """None is known to stay as it is yet."""
+    def keeps(self, key: str, value: str) -> bool:  # noqa: ARG002 (required by the protocol)
+        """Return False, because the numeric keys are known only after the first pass."""
         return False
 
     def knows(self, kind: str, real: str) -> bool:
-        """Whether there is one so far."""
+        """Return whether the name has been collected so far."""
         return real in self._names.get(kind, ())
 
     def of_kind(self, kind: str) -> list[str]:
@@ -83,23 +83,23 @@ class Collected:
         return (kind, real) in self._composed
 
     def pseudonyms(self) -> Pseudonyms:
-        """Numbered by kind in the order of the real names, so that whatever goes by name goes the same way."""
-        made: dict[tuple[str, str], str] = {}
+        """Assign pseudonyms, numbered per kind in the order of the real names, so that sorting by name is preserved."""
+        assigned: dict[tuple[str, str], str] = {}
         for kind, names in self._names.items():
             width = len(str(len(names)))
             separator = "" if kind in _WITHOUT_DASH else "-"
             for number, real in enumerate(sorted(names), 1):
-                made[kind, real] = f"{kind}{separator}{number:0{width}}"
+                assigned[kind, real] = f"{kind}{separator}{number:0{width}}"
         for kind, real in self._composed:
-            self._compose(made, kind, real)
-        return Pseudonyms(made, self._numbers)
+            self._compose(assigned, kind, real)
+        return Pseudonyms(assigned, self._numbers)
 
-    def _compose(self, made: dict[tuple[str, str], str], kind: str, real: str) -> str:
+    def _compose(self, assigned: dict[tuple[str, str], str], kind: str, real: str) -> str:
         parts = self._composed.get((kind, real))
         if parts is not None:
-            texts = [self._compose(made, part, text) if part else text for part, text in parts]
-            made[kind, real] = "".join(texts)
-        return made[kind, real]
+            texts = [self._compose(assigned, part, text) if part else text for part, text in parts]
+            assigned[kind, real] = "".join(texts)
+        return assigned[kind, real]
 
 
 _WITHOUT_DASH: Final = frozenset({HASH, ZONE, ZONE_PART})
@@ -107,38 +107,38 @@ _WITHOUT_DASH: Final = frozenset({HASH, ZONE, ZONE_PART})
 
 
 class Pseudonyms:
-    """Gives each name its pseudonym."""
+    """The second pass of anonymization: maps each name to its pseudonym."""
 
     def __init__(self, made: dict[tuple[str, str], str], numbers: set[str]) -> None:
-        self._made = made
+        self._pseudonyms = made
         self._numbers = numbers
 
     def name(self, kind: str, real: str) -> str:
-        """The pseudonym."""
-        return self._made[kind, real] if real else ""
+        """Return the name's pseudonym. An empty name stays empty."""
+        return self._pseudonyms[kind, real] if real else ""
 
-    def made_of(self, kind: str, real: str, *parts: Part) -> str:  # noqa: ARG002 (the protocol's)
-        """The pseudonym."""
+    def made_of(self, kind: str, real: str, *parts: Part) -> str:  # noqa: ARG002 (required by the protocol)
+        """Return the pseudonym of a derived name."""
         return self.name(kind, real)
 
     def number(self, key: str) -> None:
-        """Nothing is to be noted any more."""
+        """Do nothing: the first pass recorded the numeric keys."""
 
     def keeps(self, key: str, value: str) -> bool:
-        """Whether it is an integer, and the label's integers are compared."""
+        """Return whether the value is an integer and the key's values are compared as numbers."""
         return key in self._numbers and value.removeprefix("-").removeprefix("+").isdecimal()
 
     def knows(self, kind: str, real: str) -> bool:
-        """Whether there was one."""
-        return (kind, real) in self._made
+        """Return whether the name has a pseudonym."""
+        return (kind, real) in self._pseudonyms
 
     def by_kind(self) -> dict[str, dict[str, str]]:
         """Return the private mapping from real names to pseudonyms, by kind."""
         found: dict[str, dict[str, str]] = {}
-        for (kind, real), pseudonym in sorted(self._made.items()):
+        for (kind, real), pseudonym in sorted(self._pseudonyms.items()):
             found.setdefault(kind, {})[real] = pseudonym
         return found
 
     def counts(self) -> Counter[str]:
-        """How many names there are of each kind."""
-        return Counter(kind for kind, _ in self._made)
+        """Return the number of names of each kind."""
+        return Counter(kind for kind, _ in self._pseudonyms)

@@ -81,12 +81,12 @@ _OF_KIND: Final = {
 
 
 class Renames:
-    """The rules for objects of one kind after the other, in terms of what gives the names."""
+    """Applies the anonymization rules to one object at a time. `names` supplies the names to write."""
 
     def __init__(self, names: Names) -> None:
         self._names = names
         self.kind = ""
-        """The kind of the object that is at hand."""
+        """The kind of the current object."""
         self._claim_templates: tuple[PersistentVolumeClaim, ...] = ()
 
     def begin(self, item: Model | Workload) -> None:
@@ -101,7 +101,7 @@ class Renames:
         return lambda _, value: allowed_value(self._names, value, amounts=field in KEPT)
 
     def table(self) -> Mapping[str, Rename]:
-        """The rule of each field ("Type.field") that has one."""
+        """Return the rules by field ("Type.field")."""
         return {
             **{field: self._simple(kind) for field, kind in SIMPLE.items()},
             "Container.image": lambda _, v: self._image(v),
@@ -153,7 +153,7 @@ class Renames:
         }
 
     def pod(self, pod: Pod) -> None:
-        """Note the names that are made of others in a pod: a StatefulSet's pods, and claims of one pod."""
+        """Record a pod's derived names: its own if a StatefulSet owns it, and those of its per-pod claims."""
         name = pod.metadata.name
         owner = controller_of(pod.metadata)
         if owner is not None and owner.kind == "StatefulSet":
@@ -195,7 +195,7 @@ class Renames:
         return self._names.name(kinds.NODE if self._names.knows(kinds.NODE, value) else kinds.VALUE, value)
 
     def _zone(self, zone: str) -> str:
-        """A zone of three parts (europe-west1-b) stays one of three parts, the first two of which are its region."""
+        """Rename a zone. A three-part name (europe-west1-b) keeps three parts, the first two being its region."""
         region, _, last = zone.rpartition("-")
         if zone.count("-") != 2 or not last:
             return self._names.name(kinds.ZONE, zone)
@@ -209,7 +209,7 @@ class Renames:
         return lambda _, value: self._names.name(kind, value)
 
     def _path(self, path: str) -> str:
-        """An identifier of storage, part by part; zones in it are named as elsewhere."""
+        """Rename each segment of a storage identifier. Zones get the same pseudonyms as in labels."""
         parts = path.split("/")
         before = ["", *parts]
         return "/".join(
@@ -225,7 +225,7 @@ class Renames:
         return address if address in _ANY_ADDRESS else self._names.name("address", address)
 
     def _image(self, image: str) -> str:
-        """Images have a tag, as they are compared with one."""
+        """Rename an image. The pseudonym has a tag, because image names are compared with their tags."""
         return f"{self._names.name(kinds.IMAGE, normalized_image_name(image))}:1" if image else ""
 
     def _keys(self, keys: tuple[str, ...]) -> list[str]:

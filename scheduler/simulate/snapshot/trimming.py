@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 Rename: TypeAlias = Callable[[Any, Any], Any]
-"""(the struct that has the field, the field's value) to the value to write."""
+"""A rule that maps (the containing struct, the field's value) to the value to write."""
 
 ANNOTATIONS: Final = frozenset(
     {BETA_CLASS, BIND_COMPLETED, BOUND_BY_CONTROLLER, SELECTED_NODE, MIGRATED_PLUGINS, DELETION_COST, MIRROR}
@@ -28,14 +28,14 @@ ANNOTATIONS: Final = frozenset(
     | {"preemption-toleration.scheduling.x-k8s.io/minimum-preemptable-priority"}
     | {"preemption-toleration.scheduling.x-k8s.io/toleration-seconds"}
 )
-"""The annotations that decisions, or what is tried beforehand, depend on. Others may hold anything."""
+"""The annotations that scheduling or what-if changes depend on. Others may hold any data."""
 _VOLCANO_ANNOTATIONS: Final = POD_ANNOTATIONS | {
     SCHEDULER_NAME,
     SLA_WAITING_TIME,
     "sla-waiting-time",
     "volcano.sh/nodegroup-resource-limits",
 }
-"""Kept as well, except when anonymizing: they name groups and queues."""
+"""Annotations that are also kept, except when anonymizing, because they name groups and queues."""
 
 LEFT_OUT: Final = frozenset(
     {
@@ -66,10 +66,11 @@ LEFT_OUT: Final = frozenset(
 
 
 class Trimmer:
-    """Makes JSON values of objects. What a field holds by default is not written.
+    """Converts objects to JSON values, omitting fields that have their default value.
 
-    `renames` changes values by field ("Type.field"); without it they are written as they are. `fallback` returns
-    the rule for any other field. `keep_annotation` selects, by key and value, among those that Berth does not read.
+    `renames` has the rules that change values, by field ("Type.field"). `fallback` returns the rule for any other
+    field. A value without a rule is written unchanged. `keep_annotation` selects, by key and value, among the
+    annotations that Berth does not read.
     """
 
     def __init__(
@@ -85,13 +86,13 @@ class Trimmer:
         self._plans: dict[type[msgspec.Struct], list[_Step]] = {}
 
     def value(self, item: msgspec.Struct) -> dict[str, Any]:
-        """The fields of an object, without apiVersion and kind."""
+        """Return the JSON value of an object, without apiVersion and kind."""
         return self._trimmed(item)
 
     def _trimmed(self, item: msgspec.Struct) -> dict[str, Any]:
         found: dict[str, Any] = {}
         plan = self._plans.get(type(item))
-        for name, written, default, nested, rename in plan if plan is not None else self._plan(type(item)):
+        for name, json_name, default, nested, rename in plan if plan is not None else self._plan(type(item)):
             value = getattr(item, name)
             if value == default:
                 continue
@@ -101,7 +102,7 @@ class Trimmer:
                 value = rename(item, value)
                 if value == default:
                     continue
-            found[written] = value
+            found[json_name] = value
         return found
 
     def _plan(self, type_: type[msgspec.Struct]) -> list[_Step]:
@@ -123,18 +124,18 @@ class Trimmer:
 
 
 _Step: TypeAlias = "tuple[str, str, Any, bool, Rename | None]"
-"""Name in Python, name in JSON, default, whether structs are in it, and what to do with its value."""
+"""A field's Python name, JSON name, default, whether it holds structs, and its rename rule."""
 
 
 def struct_fields(type_: type[msgspec.Struct]) -> tuple[inspect.Field, ...]:
-    """The fields of a struct, described."""
+    """Return the descriptions of a struct's fields."""
     description = inspect.type_info(type_)
     assert isinstance(description, inspect.StructType)
     return description.fields
 
 
 def is_nested(type_: inspect.Type) -> bool:
-    """Whether a field holds a struct or a tuple of them."""
+    """Return whether a field holds a struct or a tuple of structs."""
     bare = bare_type(type_)
     if isinstance(bare, inspect.VarTupleType):
         bare = bare_type(bare.item_type)
@@ -142,7 +143,7 @@ def is_nested(type_: inspect.Type) -> bool:
 
 
 def bare_type(type_: inspect.Type) -> inspect.Type:
-    """The type without annotations, and without None."""
+    """Return the type without its metadata, and without None if it is optional."""
     while isinstance(type_, inspect.Metadata | inspect.UnionType):
         if isinstance(type_, inspect.Metadata):
             type_ = type_.type

@@ -1,4 +1,4 @@
-"""Gives added nodes the storage of the node that they copy."""
+"""Copies a node's storage objects to the nodes that are added as its copies."""
 
 from __future__ import annotations
 

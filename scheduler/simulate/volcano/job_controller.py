@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 
 
 class _Missing(NamedTuple):
-    """A task's pods that do not exist yet. `rejection` is why they never will, if that is known."""
+    """A task's pods that do not exist yet. `rejection` is the reason why they will never be created, if known."""
 
     job: Job
     task: TaskSpec

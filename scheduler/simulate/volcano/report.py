@@ -47,7 +47,7 @@ def pod_decisions(
 
 
 def uncreated_decisions(uncreated: Iterable[tuple[Pod, str]], last: SessionResult) -> Iterator[PodDecision]:
-    """Yield a decision for each pod that the Job controller withheld, with what holds its group back."""
+    """Yield a decision for each pod that the Job controller withheld, with the reasons that block its group."""
     for pod, reason in uncreated:
         holds = _holds(job_key(pod), last)
         yield decision(_key(pod), NOT_CREATED, f"{reason}: {holds}" if holds else reason)

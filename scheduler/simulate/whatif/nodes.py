@@ -36,138 +36,139 @@ _AUTOSCALER_TAINTS: Final = ("ToBeDeletedByClusterAutoscaler", "DeletionCandidat
 
 
 class AddNodes(msgspec.Struct, frozen=True):
-    """So many nodes like one that there is, with the pods of its DaemonSets and its static pods on them.
+    """Adds `count` copies of the node `like`, each with that node's DaemonSet pods and static pods.
 
-    They come empty otherwise: not cordoned, without taints about their condition, and with no image on them.
+    The new nodes have no other pods, no condition taints and no images, and are not cordoned.
     """
 
     count: int
     like: str
 
     def apply(self, world: World) -> str:
-        """Make the nodes, behind those that there are."""
+        """Add the nodes after the existing ones."""
         if self.count < 1:
-            raise ChangeError(f"{self.count} nodes can't be added")
-        node = _one(world, self.like)
-        own = [pod for pod in pods_by_node(world).get(node.metadata.name, ()) if belongs_to_node(pod)]
-        pods = world.index(Ownership).created + self.count * len(own)
+            raise ChangeError(f"cannot add {self.count} nodes; the number must be at least 1")
+        node = _single_node(world, self.like)
+        node_pods = [pod for pod in pods_by_node(world).get(node.metadata.name, ()) if belongs_to_node(pod)]
+        pods = world.index(Ownership).created + self.count * len(node_pods)
         problem = over_limit(world.added_nodes + self.count, MAX_ADDED_NODES, "added nodes")
         if problem := problem or over_limit(pods, MAX_CREATED_PODS, "new pods in total"):
             raise ChangeError(problem)
         world.added_nodes += self.count
         stem = f"{node.metadata.name}-new"
-        added = [_fresh(node, world.free_name(Node, "", stem), world.uid()) for _ in range(self.count)]
+        added = [_new_node(node, world.free_name(Node, "", stem), world.uid()) for _ in range(self.count)]
         for each in added:
             world.put(each)
         add_node_storage(world, node, added)
         add_node_devices(world, node, added)
-        own = [pod for pod in own if _copy_to_nodes(world, pod, added)]
+        node_pods = [pod for pod in node_pods if _copy_to_nodes(world, pod, added)]
         reconcile(world)
         # Daemon pods reach a new node before the pods that wait for it.
         for pod in [pod for pod in world.pods.values() if not pod.spec.node_name and not belongs_to_node(pod)]:
             world.put_last(pod)
-        kept = f" with {len(own)} daemon or static pod{_s(len(own))} each" if own else ""
-        return f"added {self.count} node{_s(self.count)} like {node.metadata.name}{kept}"
+        suffix = f" with {len(node_pods)} daemon or static pod{_plural(len(node_pods))} each" if node_pods else ""
+        return f"added {self.count} node{_plural(self.count)} like {node.metadata.name}{suffix}"
 
 
 class Cordon(msgspec.Struct, frozen=True):
-    """Nodes that take no more pods."""
+    """Marks nodes as unschedulable."""
 
     nodes: str
 
     def apply(self, world: World) -> str:
-        """Mark the nodes as kubectl and the node controller do."""
+        """Cordon the matching nodes: set `spec.unschedulable` like kubectl, and the taint like the node controller."""
         found = find_nodes(world, self.nodes)
         for node in found:
             world.put(_cordoned(node))
-        return f"cordoned {_named(found)}"
+        return f"cordoned {_describe(found)}"
 
 
 class Uncordon(msgspec.Struct, frozen=True):
-    """Nodes that take pods again."""
+    """Marks nodes as schedulable."""
 
     nodes: str
 
     def apply(self, world: World) -> str:
-        """Take the marks away."""
+        """Uncordon the matching nodes."""
         found = find_nodes(world, self.nodes)
         for node in found:
             taints = tuple(taint for taint in node.spec.taints if taint.key != UNSCHEDULABLE)
             world.put(replace(node, spec=replace(node.spec, unschedulable=False, taints=taints)))
-        return f"uncordoned {_named(found)}"
+        return f"uncordoned {_describe(found)}"
 
 
 class Drain(msgspec.Struct, frozen=True):
-    """Nodes that are cordoned and lose their pods, but for daemon and static ones."""
+    """Cordons nodes and evicts their pods, except DaemonSet and static pods."""
 
     nodes: str
 
     def apply(self, world: World) -> str:
-        """Make the pods pending again."""
+        """Drain the matching nodes. The evicted pods become pending again."""
         found = find_nodes(world, self.nodes)
-        there = pods_by_node(world)
-        leaving = [p for node in found for p in there.get(node.metadata.name, ()) if not belongs_to_node(p)]
+        by_node = pods_by_node(world)
+        evicted = [p for node in found for p in by_node.get(node.metadata.name, ()) if not belongs_to_node(p)]
         for node in found:
             world.put(_cordoned(node))
-        count = take_off(world, leaving)
-        world.evicted += leaving
+        count = take_off(world, evicted)
+        world.evicted += evicted
         reconcile(world)
-        return f"drained {_named(found)}: {count} pod{_s(count)} to reschedule"
+        return f"drained {_describe(found)}: {count} pod{_plural(count)} to reschedule"
 
 
 class WithoutNode(msgspec.Struct, frozen=True):
-    """Nodes that are gone, with their daemon and static pods; the other pods become pending again."""
+    """Removes nodes with their DaemonSet and static pods. Their other pods become pending again."""
 
     nodes: str
 
     def apply(self, world: World) -> str:
-        """Remove the nodes and what belongs to them."""
+        """Remove the matching nodes with their CSINodes, VolumeAttachments and ResourceSlices."""
         found = find_nodes(world, self.nodes)
-        there = pods_by_node(world)
-        gone = {node.metadata.name for node in found}
-        pods = [pod for name in gone for pod in there.get(name, ())]
-        for pod in [pod for pod in world.pods.values() if belongs_to_node(pod) and target_node(pod) in gone]:
+        by_node = pods_by_node(world)
+        removed = {node.metadata.name for node in found}
+        pods = [pod for name in removed for pod in by_node.get(name, ())]
+        for pod in [pod for pod in world.pods.values() if belongs_to_node(pod) and target_node(pod) in removed]:
             delete_pod(world, pod)
-        order = {key: place for place, key in enumerate(world.pods)}
-        leaving = [pod for pod in pods if not belongs_to_node(pod)]
-        leaving.sort(key=lambda pod: order[pod.metadata.namespace or "default", pod.metadata.name])
-        count = take_off(world, leaving)
+        order = {key: position for position, key in enumerate(world.pods)}
+        displaced = [pod for pod in pods if not belongs_to_node(pod)]
+        displaced.sort(key=lambda pod: order[pod.metadata.namespace or "default", pod.metadata.name])
+        count = take_off(world, displaced)
         for node in found:
             world.drop(node)
             if (csi := world.of(CSINode).get(("", node.metadata.name))) is not None:
                 world.drop(csi)
-        for attachment in [a for a in world.of(VolumeAttachment).values() if a.spec.node_name in gone]:
+        for attachment in [a for a in world.of(VolumeAttachment).values() if a.spec.node_name in removed]:
             world.drop(attachment)
-        remove_node_devices(world, gone)
+        remove_node_devices(world, removed)
         reconcile(world)
-        return f"without {_named(found)}: {count} pod{_s(count)} to reschedule"
+        return f"without {_describe(found)}: {count} pod{_plural(count)} to reschedule"
 
 
 class RemoveTaint(msgspec.Struct, frozen=True):
-    """A taint of nodes, by key and, unless it is "", effect; the nodes by name, glob or label selector."""
+    """Removes a taint by key, and by effect unless that is "". `nodes` is a name, a glob or a label selector."""
 
     nodes: str
     key: str
     effect: str = ""
 
     def apply(self, world: World) -> str:
-        """Remove it from each of the nodes that has it."""
+        """Remove the taint from each matching node that has it."""
         found = matches(world, self.nodes)
-        tainted = [node for node in found if any(map(self._is_it, node.spec.taints))]
-        shown = f"{self.key}:{self.effect}" if self.effect else self.key
+        tainted = [node for node in found if any(map(self._matches, node.spec.taints))]
+        taint_text = f"{self.key}:{self.effect}" if self.effect else self.key
         if not tainted:
             keys = sorted({taint.key for node in found for taint in node.spec.taints})
-            there = f"; their taints are {', '.join(keys)}" if keys else "; they have no taints"
+            hint = f"; their taints are {', '.join(keys)}" if keys else "; they have no taints"
             raise ChangeError(
-                f"none of the {len(found)} node{_s(len(found))} {self.nodes!r} has a taint {shown}{there}"
+                f"none of the {len(found)} node{_plural(len(found))} matching {self.nodes!r} "
+                f"has the taint {taint_text}{hint}"
             )
         for node in tainted:
-            taints = tuple(taint for taint in node.spec.taints if not self._is_it(taint))
+            taints = tuple(taint for taint in node.spec.taints if not self._matches(taint))
             world.put(replace(node, spec=replace(node.spec, taints=taints)))
         reconcile(world)
-        return f"removed the taint {shown} from {_named(tainted)}"
+        return f"removed the taint {taint_text} from {_describe(tainted)}"
 
-    def _is_it(self, taint: Taint) -> bool:
+    def _matches(self, taint: Taint) -> bool:
         return taint.key == self.key and self.effect in ("", taint.effect)
 
 
@@ -177,32 +178,32 @@ class Reschedule(msgspec.Struct, frozen=True):
     pods: str = "*"
 
     def apply(self, world: World) -> str:
-        """Take the pods off their nodes, in the order of their coming."""
+        """Unassign the matching pods, in their input order."""
         pattern = self.pods if "/" in self.pods or self.pods == "*" else f"{self.pods}/*"
         running = [pod for pods in pods_by_node(world).values() for pod in pods if not belongs_to_node(pod)]
         chosen = {id(p) for p in running if fnmatchcase("/".join(key_of(p)), pattern)}
         if not chosen:
-            raise ChangeError(f"no running pod matches {pattern!r}, which stands for namespace/name")
+            raise ChangeError(f"no running pod matches {pattern!r}; the pattern is NAMESPACE/NAME")
         count = take_off(world, [pod for pod in world.pods.values() if id(pod) in chosen])
         reconcile(world)
-        return f"{count} running pod{_s(count)} to reschedule"
+        return f"{count} running pod{_plural(count)} to reschedule"
 
 
-def _one(world: World, name: str) -> Node:
+def _single_node(world: World, name: str) -> Node:
     found = find_nodes(world, name)
     if len(found) > 1:
-        raise ChangeError(f"{name!r} matches {len(found)} nodes; name one for the new ones to be like")
+        raise ChangeError(f"{name!r} matches {len(found)} nodes; name a single node to copy")
     return found[0]
 
 
-def _fresh(like: Node, name: str, uid: str) -> Node:
-    before = like.metadata.name
-    # Whatever label repeats the name (the hostname does) repeats the new one.
-    labels = {key: name if value == before else value for key, value in like.metadata.labels.items()}
+def _new_node(like: Node, name: str, uid: str) -> Node:
+    old_name = like.metadata.name
+    # Any label whose value is the node's name, such as the hostname, gets the new name.
+    labels = {key: name if value == old_name else value for key, value in like.metadata.labels.items()}
     if HOSTNAME_LABEL in labels:
         labels[HOSTNAME_LABEL] = name
     metadata = replace(like.metadata, name=name, uid=uid, labels=labels, creation_timestamp=None)
-    taints = tuple(taint for taint in like.spec.taints if not _of_condition(taint))
+    taints = tuple(taint for taint in like.spec.taints if not _is_condition_taint(taint))
     status = NodeStatus(
         capacity=like.status.capacity,
         allocatable=like.status.allocatable,
@@ -211,7 +212,7 @@ def _fresh(like: Node, name: str, uid: str) -> Node:
     return Node(metadata=metadata, spec=replace(like.spec, unschedulable=False, taints=taints), status=status)
 
 
-def _of_condition(taint: Taint) -> bool:
+def _is_condition_taint(taint: Taint) -> bool:
     """Return whether the taint reflects one node's current state rather than its type."""
     return taint.key.startswith(_CONDITION_TAINTS) or taint.key in _AUTOSCALER_TAINTS
 
@@ -225,12 +226,12 @@ def _copy_to_nodes(world: World, pod: Pod, nodes: list[Node]) -> bool:
             return False
         nodes = [node for node in nodes if controller.is_eligible(node)]
     for node in nodes:
-        (try_create if workload else create)(world, _moved(pod, node.metadata.name, world), strict=False)
+        (try_create if workload else create)(world, _copy_for_node(pod, node.metadata.name, world), strict=False)
     ownership.created += len(nodes)
     return bool(nodes)
 
 
-def _moved(pod: Pod, node: str, world: World) -> Pod:
+def _copy_for_node(pod: Pod, node: str, world: World) -> Pod:
     if pin_of(pod.spec.affinity):
         pod = pinned_to(pod, node)
         if uses_claims(pod):  # only the scheduler allocates devices
@@ -249,10 +250,10 @@ def _cordoned(node: Node) -> Node:
     return replace(node, spec=replace(node.spec, unschedulable=True, taints=taints))
 
 
-def _named(nodes: Iterable[Node]) -> str:
+def _describe(nodes: Iterable[Node]) -> str:
     names = [node.metadata.name for node in nodes]
     return ", ".join(names) if len(names) <= 3 else f"{len(names)} nodes"
 
 
-def _s(count: int) -> str:
+def _plural(count: int) -> str:
     return "" if count == 1 else "s"

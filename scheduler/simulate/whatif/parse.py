@@ -12,15 +12,17 @@ _EFFECTS: Final = ("NoSchedule", "PreferNoSchedule", "NoExecute")
 
 
 def parse_add_nodes(text: str) -> AddNodes:
-    """N=NODE. Raises ChangeError."""
+    """Parse the N=NODE of `--add-nodes`. Raises ChangeError."""
     count, separator, node = text.partition("=")
     if not separator or not count.isdecimal() or not node:
-        raise ChangeError(f"--add-nodes {text}: write a number and the node that they are like, as in 3=node-1")
+        raise ChangeError(
+            f"--add-nodes {text}: write N=NODE with the number of copies and the node to copy, as in 3=node-1"
+        )
     return AddNodes(int(count), node)
 
 
 def parse_scale(text: str) -> Scale:
-    """KIND/[NAMESPACE/]NAME=N. Raises ChangeError."""
+    """Parse the KIND/[NAMESPACE/]NAME=N of `--scale`. Raises ChangeError."""
     target, separator, count = text.rpartition("=")
     parts = target.split("/")
     if not separator or not count.isdecimal() or len(parts) not in (2, 3) or not all(parts):
@@ -33,7 +35,7 @@ def parse_scale(text: str) -> Scale:
 
 
 def parse_remove_taint(text: str) -> RemoveTaint:
-    """NODES:KEY[:EFFECT], where NODES is a name, a glob or a label selector. Raises ChangeError."""
+    """Parse NODES:KEY[:EFFECT], where NODES is a name, a glob or a label selector. Raises ChangeError."""
     parts = text.split(":")
     effect = parts.pop() if len(parts) == 3 else ""
     if len(parts) != 2 or not all(parts) or (effect and effect not in _EFFECTS):

@@ -42,17 +42,17 @@ __all__ = [
 ]
 
 MIRROR: Final = "kubernetes.io/config.mirror"
-"""The annotation of a pod that stands for one that the kubelet read from a file."""
+"""The annotation of a mirror pod, which represents a kubelet's static pod."""
 
 
 def belongs_to_node(pod: Pod) -> bool:
-    """Whether the pod lives and dies with its node: a DaemonSet's, or a static one's mirror."""
+    """Return whether the pod is tied to its node: a DaemonSet pod or a static pod's mirror."""
     owner = controller_of(pod.metadata)
     return MIRROR in pod.metadata.annotations or (owner is not None and owner.kind in ("DaemonSet", "Node"))
 
 
 def pods_by_node(world: World) -> dict[str, list[Pod]]:
-    """The pods that take room, by the node that they are on."""
+    """Return the bound, unfinished pods by node name."""
     found: dict[str, list[Pod]] = {}
     for pod in world.pods.values():
         if pod.spec.node_name and not is_terminal(pod):
@@ -103,11 +103,11 @@ def _with_claim_template(world: World, pod: Pod, volume: Volume) -> Volume:
 
 
 def copy_claim(world: World, namespace: str, like: str, name: str) -> None:
-    """A claim of this name like another one, not bound yet, unless there is one already or nothing to go by."""
+    """Add an unbound copy of the claim `like`. Do nothing if `name` exists or `like` does not."""
     claims = world.of(PersistentVolumeClaim)
-    before = claims.get((namespace, like))
-    if before is None or (namespace, name) in claims:
+    source = claims.get((namespace, like))
+    if source is None or (namespace, name) in claims:
         return
-    metadata = ObjectMeta(name=name, namespace=namespace, uid=world.uid(), labels=before.metadata.labels)
+    metadata = ObjectMeta(name=name, namespace=namespace, uid=world.uid(), labels=source.metadata.labels)
     status = PersistentVolumeClaimStatus(phase="Pending")
-    world.put(replace(before, metadata=metadata, spec=replace(before.spec, volume_name=""), status=status))
+    world.put(replace(source, metadata=metadata, spec=replace(source.spec, volume_name=""), status=status))

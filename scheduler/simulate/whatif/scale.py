@@ -35,13 +35,13 @@ KINDS: Final = {
     "job": "Job",
     "jobs": "Job",
 }
-"""What workloads that can be scaled are called on the command line."""
+"""The scalable workload kinds, by their names on the command line."""
 
 
 class Scale(msgspec.Struct, frozen=True):
-    """A workload with so many pods. Without a namespace it is the one in "default", or the only one of its name.
+    """Scales a workload. Without a namespace, it selects the one in "default", or else the only one with the name.
 
-    More pods are like the newest one there is, or else as the template says. Fewer: those go that the workload's
+    New pods copy the newest existing pod, or else the template. Scaling down deletes the pods that the workload's
     controller would delete.
     """
 
@@ -51,16 +51,18 @@ class Scale(msgspec.Struct, frozen=True):
     replicas: int
 
     def apply(self, world: World) -> str:
-        """Add or remove pods."""
+        """Scale the workload, creating or deleting pods."""
         if self.replicas < 0:
-            raise ChangeError(f"{self.kind} {self.name} can't have {self.replicas} pods")
+            raise ChangeError(
+                f"cannot scale {self.kind} {self.name} to {self.replicas} pods; the number must not be negative"
+            )
         ownership = world.index(Ownership)
         key = (self.kind, *self._key(ownership.names(self.kind)))
         workload = known = ownership.workload(key)
         if workload is None:
-            like = newest(ownership.pods(key))
-            assert like is not None  # a workload is known by its pods or by its template
-            workload = Workload(*key, "/".join(key), 0, "", like)
+            latest = newest(ownership.pods(key))
+            assert latest is not None  # a workload is known by its pods or by its template
+            workload = Workload(*key, "/".join(key), 0, "", latest)
         controller = controller_for(world, workload.scaled(self.replicas))
         check_limits(world, [controller])
         before = len(controller.pods())
@@ -85,14 +87,16 @@ class Scale(msgspec.Struct, frozen=True):
                 return self.namespace, self.name
             wanted = f"{self.namespace}/{self.name}"
         else:
-            having = [key for key in names if key[1] == self.name]
-            if ("default", self.name) in having:
+            same_name = [key for key in names if key[1] == self.name]
+            if ("default", self.name) in same_name:
                 return "default", self.name
-            if len(having) == 1:
-                return having[0]
-            if having:
-                listed = ", ".join(f"{namespace}/{name}" for namespace, name in having)
-                raise ChangeError(f"there are several of {self.kind} {self.name}: {listed}; say which")
+            if len(same_name) == 1:
+                return same_name[0]
+            if same_name:
+                listed = ", ".join(f"{namespace}/{name}" for namespace, name in same_name)
+                raise ChangeError(
+                    f"{self.kind} {self.name} exists in several namespaces: {listed}; specify the namespace"
+                )
             hint = near(self.name, [name for _, name in names])
             raise ChangeError(f"there is no {self.kind} {self.name} with pods or a template{hint}")
         listed = near(wanted, [f"{namespace}/{name}" for namespace, name in names])

@@ -13,12 +13,15 @@ if TYPE_CHECKING:
     from scheduler.api.objects import Node
     from scheduler.simulate.world import World
 
-_SIGNS: Final = re.compile(r"[=!(]")
+_SELECTOR_SYNTAX: Final = re.compile(r"[=!(]")
 
 
 def matches(world: World, nodes: str) -> list[Node]:
-    """The nodes by name, by glob or, where there is an = or !, by label selector. Raises ChangeError for none."""
-    if not _SIGNS.search(nodes):
+    """Return the nodes that match a name, a glob or a label selector.
+
+    The text is a selector if it contains "=", "!" or "(". Raises ChangeError if no node matches.
+    """
+    if not _SELECTOR_SYNTAX.search(nodes):
         return find_nodes(world, nodes)
     selector = parse_selector(nodes)
     found = [node for node in world.nodes.values() if selector.matches(node.metadata.labels)]

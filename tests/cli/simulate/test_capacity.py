@@ -81,11 +81,11 @@ class TestFill:
 
     def test_files_that_have_no_single_pod(self, run: Run) -> None:
         assert self.fill(run, pod=small_cluster().split("---")[0]) == 2
-        assert "no pods and workloads; --fill takes one" in run.err
+        assert "no pods or workloads; --fill needs exactly one" in run.err
         assert self.fill(run, pod=f"{self.POD}\n---\n{DEPLOYMENT}") == 2
-        assert "2 pods and workloads; --fill takes one" in run.err
+        assert "2 pods or workloads; --fill needs exactly one" in run.err
 
     def test_a_pod_that_is_held_back(self, run: Run) -> None:
         gated = self.POD.replace("spec: {", "spec: {schedulingGates: [{name: g}], ")
         assert self.fill(run, pod=gated) == 2
-        assert "pod.yaml: a PreEnqueue plugin or a scheduling gate holds the pod back" in run.err
+        assert "pod.yaml: the pod is gated by a PreEnqueue plugin or a scheduling gate" in run.err

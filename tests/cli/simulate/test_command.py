@@ -76,7 +76,7 @@ class TestOutput:
         assert run("-f", run.write("c.yaml", CLUSTER), "-o", "html") == 0
         assert run.out.startswith("<!doctype html>")
         assert run.out.rstrip().endswith("</html>")
-        assert run.err.startswith("A report of 2 pods, ")
+        assert run.err.startswith("Wrote a report of 2 pods, ")
 
     def test_nothing_to_schedule_is_told_on_standard_error(self, run: Run) -> None:
         assert run("-f", run.write("c.yaml", small_cluster())) == 0
@@ -173,7 +173,7 @@ class TestErrors:
     @pytest.mark.parametrize(
         ("arguments", "message"),
         [
-            ([], "nothing to read: give -f FILE, --from-cluster or --jsonl"),
+            ([], "nothing to read: pass -f FILE, --from-cluster or --jsonl"),
             (["--jsonl", "-f", "x"], "--jsonl reads whole cases on standard input"),
             (["-f", "x", "--context", "y"], "--kubeconfig and --context require --from-cluster"),
             (["-f", "nowhere.yaml"], "nowhere.yaml: No such file or directory"),
@@ -188,7 +188,7 @@ class TestErrors:
     def test_two_configurations(self, run: Run) -> None:
         path = run.write("config.yaml", CONFIG)
         assert run("-f", path, "--config", path) == 2
-        assert "a KubeSchedulerConfiguration, while --config names another one" in run.err
+        assert "a KubeSchedulerConfiguration and --config names another one" in run.err
 
     def test_a_broken_file_after_a_good_one_leaves_nothing_half_done(self, run: Run) -> None:
         assert run("-f", run.write("a.yaml", CLUSTER), "-f", run.write("b.yaml", "kind: Pod")) == 2
@@ -354,15 +354,15 @@ class TestWhatIf:
     def test_deployments_that_have_no_pods_get_some(self, run: Run) -> None:
         found = run.decisions("-f", run.write("c.yaml", f"{small_cluster()}\n---\n{DEPLOYMENT}"))
         assert [d["pod"] for d in found] == ["default/shop-new-1", "default/shop-new-2", "default/shop-new-3"]
-        assert run.err == "Made 3 pods of Deployment default/shop, which has none yet.\n"
+        assert run.err == "Created 3 pods for Deployment default/shop, which had none.\n"
 
     @pytest.mark.parametrize(
         ("arguments", "message"),
         [
             (["--drain", "n3"], "there is no node 'n3'"),
             (["--scale", "deployment/wep=1"], "there is no Deployment wep with pods or a template; did you mean web?"),
-            (["--add-nodes", "n1"], "--add-nodes n1: write a number and the node that they are like"),
-            (["--remove-taint", "n1:gpu"], "has a taint gpu; they have no taints"),
+            (["--add-nodes", "n1"], "--add-nodes n1: write N=NODE with the number of copies and the node to copy"),
+            (["--remove-taint", "n1:gpu"], "has the taint gpu; they have no taints"),
             (["--set", "profiles"], "--set profiles: write PATH=VALUE"),
             (["--set", "percentOfNodes=3"], '--set: unknown field "percentOfNodes"'),
         ],
@@ -407,6 +407,6 @@ class TestExpect:
     def test_what_can_not_be_expected(self, run: Run) -> None:
         path = run.write("c.yaml", small_cluster())
         assert run("-f", path, "--expect", path) == 2
-        assert "not what `berth simulate -o json` writes" in run.err
+        assert "not the output of `berth simulate -o json`" in run.err
         assert run("-f", path, "--expect", path, "--fill", path) == 2
         assert "--expect checks pod placements" in run.err

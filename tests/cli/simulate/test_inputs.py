@@ -130,9 +130,9 @@ class TestPodToFillWith:
     @pytest.mark.parametrize(
         ("text", "said"),
         [
-            ("{apiVersion: v1, kind: Node, metadata: {name: n1}}\n", "no pods and workloads; --fill takes one"),
-            (POD % "a" + "---\n" + POD % "b", "2 pods and workloads; --fill takes one"),
-            (POD % "a" + "---\n" + DEPLOYMENT, "2 pods and workloads; --fill takes one"),
+            ("{apiVersion: v1, kind: Node, metadata: {name: n1}}\n", "no pods or workloads; --fill needs exactly one"),
+            (POD % "a" + "---\n" + POD % "b", "2 pods or workloads; --fill needs exactly one"),
+            (POD % "a" + "---\n" + DEPLOYMENT, "2 pods or workloads; --fill needs exactly one"),
         ],
     )
     def test_anything_else_is_no_answer_to_which(self, write, text: str, said: str) -> None:
@@ -162,7 +162,7 @@ class TestConfiguration:
 
     def test_but_not_both(self, write) -> None:
         path = write("config.yaml", CONFIG)
-        with pytest.raises(ManifestError, match="while --config names another one"):
+        with pytest.raises(ManifestError, match="and --config names another one"):
             self.read(path, inputs=(path,))
 
     @pytest.mark.parametrize("where", ["nowhere", "a file", "the inputs"])

@@ -56,4 +56,4 @@ def test_a_page_is_written_to_the_byte_and_its_size_told_beside_it(capfdbinary) 
     OUTPUTS["html"](Outcome(DECISIONS, html=b"<html>\xc3\xa9</html>"))
     out, err = capfdbinary.readouterr()
     assert out == b"<html>\xc3\xa9</html>"
-    assert err == b"A report of 2 pods, 0.0 MB: open it in a browser.\n"
+    assert err == b"Wrote a report of 2 pods, 0.0 MB: open it in a browser.\n"

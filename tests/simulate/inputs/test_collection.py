@@ -14,7 +14,7 @@ def test_a_workload_may_repeat_only_in_a_later_input() -> None:
     add_document(found, "first", value)
     found.begin("later")
     add_document(found, "second", value)
-    with pytest.raises(ManifestError, match="third: Deployment default/shop is there twice; it is in second"):
+    with pytest.raises(ManifestError, match="third: Deployment default/shop is defined twice; it is also in second"):
         add_document(found, "third", value)
 
 

@@ -21,7 +21,7 @@ def test_only_the_declared_group_is_read():
     [
         ([group("many")], r"manifests\[2\]: PodGroup ns/g is invalid: size"),
         ([group(1, "a.example/v2")], "plugins read v1"),
-        ([group(), group()], "PodGroup ns/g is there twice"),
+        ([group(), group()], "PodGroup ns/g is defined twice"),
         ([group(name="")], "needs a name"),
     ],
 )

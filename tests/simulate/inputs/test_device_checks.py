@@ -24,7 +24,7 @@ def gpu_slice(device: Manifest | None = None, **spec: Any) -> Manifest:
     ("item", "message"),
     [
         (devices(requests=[{"name": "r", "deviceClassName": "gpu"}]), "requests[0]: set either exactly or firstAvail"),
-        (devices(requests=requests()["devices"]["requests"] * 2), "requests[1].name: 'gpu' is there twice"),
+        (devices(requests=requests()["devices"]["requests"] * 2), "requests[1].name: 'gpu' is a duplicate name"),
         (devices(requests=[{"name": "r", "firstAvailable": [{"name": "s"}]}]), "[0].deviceClassName: missing"),
         (devices(constraints=[{"matchAttribute": "numa"}]), "'numa' needs a domain"),
         (devices(constraints=[{"matchAttribute": "a.io/b", "requests": ["x"]}]), "the claim has no request 'x'"),

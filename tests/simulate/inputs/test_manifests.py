@@ -125,7 +125,7 @@ class TestErrors:
             ("--- 3\n", "in.yaml, document 1 (line 1): not a Kubernetes object but a number"),
             ("[{}]", "in.yaml, item 0: apiVersion: missing"),
             ("kind: Pod", "in.yaml, document 1 (line 1): apiVersion: missing; every object needs one"),
-            ("{apiVersion: v1, kind: 1}", "in.yaml, document 1 (line 1): kind: not a name"),
+            ("{apiVersion: v1, kind: 1}", "in.yaml, document 1 (line 1): kind: not a valid name"),
             ("\n\n---\napiVersion: v1\nkind: Pod\n", "in.yaml, document 1 (line 4): Pod: metadata.name: missing"),
             (
                 "{apiVersion: v1, kind: Pod, metadata: {name: n}}",
@@ -168,7 +168,7 @@ class TestErrors:
 
     def test_an_object_may_be_there_once_only(self, tmp_path: Path) -> None:
         second = {**POD, "metadata": {"name": "p", "namespace": "default"}}
-        with pytest.raises(ManifestError, match=r"item 1: Pod default/p is there twice; it is in .*item 0 as well"):
+        with pytest.raises(ManifestError, match=r"item 1: Pod default/p is defined twice; it is also in .*item 0$"):
             read(tmp_path, json.dumps([POD, second]))
 
     def test_two_configurations(self, tmp_path: Path) -> None:

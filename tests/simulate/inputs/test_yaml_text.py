@@ -94,8 +94,8 @@ class TestMappings:
             ("{[1]: a}", "a key must be a string"),
             ("{null: a}", "a key must be a string"),
             ("{<<: 1}", "map merge requires map or sequence of maps"),
-            ("a: *b", "anchor 'b' is not known here"),
-            ("a: &a [*a]", "of a value that contains itself"),
+            ("a: *b", "anchor 'b' is undefined"),
+            ("a: &a [*a]", "its value contains itself"),
         ],
     )
     def test_what_json_can_not_hold_is_refused(self, text: str, message: str) -> None:
@@ -113,7 +113,7 @@ class TestDocuments:
         ]
 
     def test_anchors_end_with_their_document(self) -> None:
-        with pytest.raises(YamlError, match="not known here"):
+        with pytest.raises(YamlError, match="is undefined"):
             list(documents("a: &x 1\n---\nb: *x\n"))
 
     def test_nothing_is_no_document(self) -> None:

@@ -125,7 +125,9 @@ class TestHostile:
         assert "'nodes.json' is not allowed in a snapshot" in refused(content)
 
     def test_the_same_file_twice(self) -> None:
-        assert "nodes.json is in it twice" in refused(archive(("nodes.json", NODES), ("nodes.json", NODES)))
+        assert "nodes.json appears twice in the snapshot" in refused(
+            archive(("nodes.json", NODES), ("nodes.json", NODES))
+        )
 
     def test_more_than_it_may_come_to(self) -> None:
         bomb = archive(("snapshot.json", HEAD), ("pods.json", b" " * 2**23))
@@ -143,13 +145,13 @@ class TestHostile:
         assert "s.tar.zst: incomplete snapshot: " in refused(b"hello" * 300)
 
     def test_an_archive_of_something_else(self) -> None:
-        assert "there is no snapshot.json in it" in refused(archive(("nodes.json", NODES)))
+        assert "it contains no snapshot.json" in refused(archive(("nodes.json", NODES)))
 
     @pytest.mark.parametrize(
         ("name", "content", "problem"),
         [
             ("snapshot.json", b"{", "snapshot.json: "),
-            ("snapshot.json", b'{"apiVersion": "snapshot.berth.dev/v9"}', "or of a newer Berth"),
+            ("snapshot.json", b'{"apiVersion": "snapshot.berth.dev/v9"}', "or it needs a newer Berth"),
             ("nodes.json", b"{", "nodes.json: "),
             ("nodes.json", b"[]", "nodes.json: Expected `object`, got `array`"),
             ("nodes.json", b'{"items": [{"metadata": {}}]}', "nodes.json: items[0]: metadata.name: missing"),

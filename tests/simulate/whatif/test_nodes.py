@@ -68,9 +68,9 @@ class TestAddNodes:
     @pytest.mark.parametrize(
         ("change", "problem"),
         [
-            (AddNodes(0, "n1"), "0 nodes can't be added"),
-            (AddNodes(1, "n*"), "'n.' matches 2 nodes; name one"),
-            (AddNodes(1, "m1"), "there is no node 'm1'; there is n1, n2"),
+            (AddNodes(0, "n1"), "cannot add 0 nodes"),
+            (AddNodes(1, "n*"), "'n.' matches 2 nodes; name a single node to copy"),
+            (AddNodes(1, "m1"), "there is no node 'm1'; known names: n1, n2"),
         ],
     )
     def test_what_can_not_be_done_is_said(self, change: AddNodes, problem: str) -> None:
@@ -157,7 +157,7 @@ class TestWithoutNode:
         assert list(nodes_of(changed)) == ["a", "b", "c"]
 
     def test_a_node_that_is_not_there(self) -> None:
-        with pytest.raises(ChangeError, match=r"no node's name matches 'spot-\*'; there is n1$"):
+        with pytest.raises(ChangeError, match=r"no node's name matches 'spot-\*'; known names: n1$"):
             WithoutNode("spot-*").apply(world(node("n1")))
 
 
@@ -186,7 +186,9 @@ class TestRemoveTaint:
         assert RemoveTaint("pool=a", "dedicated").apply(world(*self.NODES)) == "removed the taint dedicated from n1"
 
     def test_a_taint_that_no_node_has(self) -> None:
-        with pytest.raises(ChangeError, match=r"none of the 3 nodes '\*' has a taint gpu; their taints are dedicated"):
+        with pytest.raises(
+            ChangeError, match=r"none of the 3 nodes matching '\*' has the taint gpu; their taints are dedicated"
+        ):
             RemoveTaint("*", "gpu").apply(world(*self.NODES))
 
 

@@ -40,10 +40,10 @@ def test_written_well(parse: Callable[[str], object], text: str, change: object)
 @pytest.mark.parametrize(
     ("parse", "text", "problem"),
     [
-        (parse_add_nodes, "n1", "--add-nodes n1: write a number"),
-        (parse_add_nodes, "-1=n1", "write a number"),
-        (parse_add_nodes, "x=n1", "write a number"),
-        (parse_add_nodes, "3=", "write a number"),
+        (parse_add_nodes, "n1", "--add-nodes n1: write N=NODE"),
+        (parse_add_nodes, "-1=n1", "write N=NODE"),
+        (parse_add_nodes, "x=n1", "write N=NODE"),
+        (parse_add_nodes, "3=", "write N=NODE"),
         (parse_scale, "web=5", "write KIND/NAME=N"),
         (parse_scale, "deployment/web", "write KIND/NAME=N"),
         (parse_scale, "deployment/web=many", "write KIND/NAME=N"),

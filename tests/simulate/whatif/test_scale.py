@@ -165,11 +165,11 @@ class TestNames:
     @pytest.mark.parametrize(
         ("change", "problem"),
         [
-            (Scale("Deployment", "", "web", 1), "several of Deployment web: bank/web, shop/web; say which"),
+            (Scale("Deployment", "", "web", 1), "web exists in several namespaces: bank/web, shop/web; specify"),
             (Scale("Deployment", "", "wep", 1), "there is no Deployment wep with pods or a template; did you mean web"),
             (Scale("Deployment", "shp", "web", 1), "no Deployment shp/web .*; did you mean shop/web"),
-            (Scale("StatefulSet", "", "db", 1), "no StatefulSet db with pods or a template; there is none at all"),
-            (Scale("Deployment", "shop", "web", -1), "can't have -1 pods"),
+            (Scale("StatefulSet", "", "db", 1), "no StatefulSet db with pods or a template; the input has none"),
+            (Scale("Deployment", "shop", "web", -1), "cannot scale Deployment web to -1 pods"),
         ],
     )
     def test_others_are_refused_with_a_hint(self, change: Scale, problem: str) -> None:
@@ -185,7 +185,7 @@ class TestMissingPods:
     def test_a_deployment_gets_its_replicas(self) -> None:
         changed, told = self.made(workload("Deployment", replicas=2))
         assert list(nodes_of(changed)) == ["web-new-1", "web-new-2"]
-        assert told == ["Made 2 pods of Deployment default/web, which has none yet."]
+        assert told == ["Created 2 pods for Deployment default/web, which had none."]
 
     def test_one_without_a_number_gets_one(self) -> None:
         assert len(self.made(workload("Deployment"))[0].pods) == 1
