@@ -1,4 +1,4 @@
-"""The plugin API for data that is fetched in the background. See docs/plugin-feeds.md.
+"""The plugin API for data that is fetched in the background. See docs/plugins.md.
 
 - `Feed` says how to fetch data, with `ApiReader` for kinds that cannot be watched. `handle.polls.of(feed)` returns its
   `Poll`, which runs while an enabled plugin has it in `polls`.

@@ -1,4 +1,4 @@
-"""The public API for plugins that schedule pods in groups. See docs/plugin-groups.md."""
+"""The public API for plugins that schedule pods in groups. See docs/plugins.md."""
 
 from scheduler.framework.pod_index import GroupMember, PodIndex
 from scheduler.framework.timers import set_timer

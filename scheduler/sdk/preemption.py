@@ -1,4 +1,4 @@
-"""The API for PostFilter plugins that preempt by their own rules. See docs/custom-preemption.md.
+"""The API for PostFilter plugins that preempt by their own rules. See docs/plugins.md.
 
 - `PreemptionPlugin` is the base class.
 - `PreemptionArgs` are DefaultPreemption's arguments, which limit the number of candidate nodes.

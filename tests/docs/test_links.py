@@ -1,4 +1,4 @@
-"""Relative links, anchors and backticked repository paths in the Markdown files exist."""
+"""Relative links, anchors and backticked repository paths in the Markdown files exist, and the index is complete."""
 
 from __future__ import annotations
 
@@ -67,9 +67,9 @@ def is_missing_path(code: str, page: Path, root: Path) -> bool:
 
 def broken_references(page: Path, root: Path) -> list[str]:
     tokens = [token for block in parse(page) for token in (block, *(block.children or ()))]
-    links = [link for token in tokens for link in link_targets(token) if is_broken_link(link, page)]
+    broken = [link for link in links(page) if is_broken_link(link, page)]
     spans = [token.content for token in tokens if token.type == "code_inline"]
-    return links + [code for code in spans if is_missing_path(code, page, root)]
+    return broken + [code for code in spans if is_missing_path(code, page, root)]
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))
@@ -77,12 +77,34 @@ def test_references_exist(page: Path) -> None:
     assert broken_references(page, ROOT) == []
 
 
-@pytest.mark.parametrize(("index", "prefix"), [("README.md", "docs/"), ("docs/README.md", "")])
-def test_index_links_to_every_page(index: str, prefix: str) -> None:
-    text = (ROOT / index).read_text(encoding="utf-8")
-    names = {page.name for page in PAGES if page.parent == ROOT / "docs"} - {"README.md"}
-    assert "install.md" in names
-    assert {name for name in names if f"]({prefix}{name})" not in text} == set()
+def links(page: Path) -> list[str]:
+    return [link for block in parse(page) for token in (block, *(block.children or ())) for link in link_targets(token)]
+
+
+def not_indexed_once(folder: Path) -> dict[str, int]:
+    """Return the pages of `folder` that its README.md does not link exactly once, with their number of links."""
+    counts = Counter(urlsplit(link).path for link in links(folder / "README.md"))
+    names = {page.name for page in folder.glob("*.md")} - {"README.md"}
+    return {name: counts[name] for name in names if counts[name] != 1}
+
+
+def test_index_links_every_page_once() -> None:
+    assert "install.md" in links(ROOT / "docs/README.md")
+    assert not_indexed_once(ROOT / "docs") == {}
+
+
+def test_index_checker_reports_missing_and_repeated_pages(tmp_path: Path) -> None:
+    for name in ("once.md", "twice.md", "missing.md"):
+        (tmp_path / name).touch()
+    (tmp_path / "README.md").write_text("[a](once.md) [b](twice.md) [c](twice.md#part) `[d](missing.md)`")
+    assert not_indexed_once(tmp_path) == {"twice.md": 2, "missing.md": 0}
+
+
+def test_readme_links_the_sections_of_the_index() -> None:
+    _title, *sections = anchors(ROOT / "docs/README.md")
+    assert sections == ["start", "concepts", "tasks", "operate", "reference", "extend"]
+    linked = [link for link in links(ROOT / "README.md") if link.startswith("docs/README.md#")]
+    assert linked == [f"docs/README.md#{section}" for section in sections]
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""Runs every sample of docs/plugins.md."""
+"""Runs every sample of docs/plugin-tutorial.md."""
 
 import re
 import shlex
@@ -11,7 +11,7 @@ import pytest
 
 ROOT = Path(__file__).parents[2]
 BLOCKS = re.findall(
-    r"^```(\w*)\n(.*?)^```", (ROOT / "docs/plugins.md").read_text(encoding="utf-8"), re.MULTILINE | re.DOTALL
+    r"^```(\w*)\n(.*?)^```", (ROOT / "docs/plugin-tutorial.md").read_text(encoding="utf-8"), re.MULTILINE | re.DOTALL
 )
 FILES = {text.splitlines()[0].removeprefix("# "): text for language, text in BLOCKS if language != "sh"}
 

@@ -3,7 +3,6 @@
 import json
 import re
 import sys
-from pathlib import Path
 
 import pytest
 import yaml
@@ -13,8 +12,9 @@ from scheduler.cli.main import main
 from scheduler.config.features import FeatureGates
 from scheduler.config.load import load_config
 from scheduler.plugins.registry import IN_TREE
+from tests.docs.console import section
 
-PAGE = (Path(__file__).parents[2] / "docs/plugin-arguments.md").read_text(encoding="utf-8")
+PAGE = section("plugins.md", "Typed arguments")
 SAMPLES = dict(re.findall(r"^```(\w+)\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL))
 ENTRY = sdk.Registration("Tier", "berth_tier:Tier", args="berth_tier:TierArgs")
 

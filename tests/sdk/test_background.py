@@ -1,8 +1,7 @@
-"""The plugin in docs/plugin-feeds.md works."""
+"""The sample feed in docs/plugins.md works."""
 
 import re
 import runpy
-from pathlib import Path
 
 import pytest
 
@@ -10,12 +9,13 @@ from scheduler.client.transport.session import Session
 from scheduler.sdk import simulate
 from scheduler.sdk.background import ApiReader
 from tests.builders import node, pod
+from tests.docs.console import section
 from tests.fakes.apiserver import FakeApiServer, page, reply
 
 
 @pytest.fixture
 def example(tmp_path):
-    text = (Path(__file__).parents[2] / "docs/plugin-feeds.md").read_text()
+    text = section("plugins.md", "Background data")
     (file := tmp_path / "berth_busy.py").write_text(re.findall(r"```python\n(.*?)```", text, re.DOTALL)[0])
     return runpy.run_path(str(file))
 

@@ -82,8 +82,9 @@ def sections() -> list[tuple[str, str, list[Metric]]]:
         ),
         (
             "Plugins",
-            "These appear when a plugin first uses them: the feed metrics with any [feed](plugin-feeds.md), and\n"
-            "the load metric with [load-aware scoring](load-aware.md). Out-of-tree plugins can add their own.",
+            "These appear when a plugin first uses them: the feed metrics with any\n"
+            "[feed](plugins.md#background-data), and the load metric with [load-aware scoring](load-aware.md).\n"
+            "Out-of-tree plugins can add their own.",
             list(on_demand(ROOT)),
         ),
         (

@@ -8,7 +8,8 @@ import pytest
 from scheduler.client.memory import MemoryWriter
 from scheduler.plugins.registry import IN_TREE
 from scheduler.sdk.preemption import PreemptionArgs, PreemptionPlugin
-from tests.contrib.preempting import EXAMPLES, Cluster, configuration, member
+from tests.contrib.preempting import Cluster, configuration, member
+from tests.docs.console import section
 from tests.plugins.defaultpreemption.attempts import budget
 
 
@@ -23,7 +24,7 @@ def cluster(*cpus, factory=Plain, name="Plain", **options):
 
 
 async def test_the_documented_plugin_spares_labelled_pods():
-    (source,) = re.findall(r"```python\n(.*?)```", (EXAMPLES.parent / "custom-preemption.md").read_text(), re.DOTALL)
+    (source,) = re.findall(r"```python\n(.*?)```", section("plugins.md", "Custom preemption"), re.DOTALL)
     names = {}
     exec(source, names)
     rig = cluster(2, factory=names["SpareLabelled"], name="SpareLabelled")
