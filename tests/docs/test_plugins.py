@@ -17,11 +17,19 @@ FILES = {text.splitlines()[0].removeprefix("# "): text for language, text in BLO
 
 
 @pytest.fixture
-def python(tmp_path):
+def folder(tmp_path):
+    """Return the tutorial's directory, which is beside deploy/ as in a clone."""
+    (tmp_path / "deploy").symlink_to(ROOT / "deploy")
+    (tmp_path / "tutorial").mkdir()
+    return tmp_path / "tutorial"
+
+
+@pytest.fixture
+def python(folder):
     """Write the samples to the files that their first lines name, and return a function that runs Python there."""
     for name, text in FILES.items():
-        (tmp_path / name).write_text(text)
-    return lambda *args: subprocess.run([sys.executable, "-m", *args], cwd=tmp_path, capture_output=True, text=True)
+        (folder / name).write_text(text)
+    return lambda *args: subprocess.run([sys.executable, "-m", *args], cwd=folder, capture_output=True, text=True)
 
 
 def test_no_sample_is_left_out():
@@ -29,17 +37,16 @@ def test_no_sample_is_left_out():
 
 
 @pytest.mark.parametrize(("operator", "outcome"), [("==", "1 passed"), ("!=", "1 failed")])
-def test_the_sample_test_passes_unless_the_plugin_is_broken(python, tmp_path, operator, outcome):
-    (tmp_path / "berth_rack.py").write_text(FILES["berth_rack.py"].replace("==", operator))
+def test_the_sample_test_passes_unless_the_plugin_is_broken(python, folder, operator, outcome):
+    (folder / "berth_rack.py").write_text(FILES["berth_rack.py"].replace("==", operator))
     assert outcome in python("pytest", "test_rack.py").stdout
 
 
-def test_the_packaged_plugin_scores(python, tmp_path):
+def test_the_packaged_plugin_scores(python, folder):
     entries = tomllib.loads(FILES["pyproject.toml"])["project"]["entry-points"]["berth.plugins"]
-    metadata = tmp_path / "berth_headroom-1.0.0.dist-info"
+    metadata = folder / "berth_headroom-1.0.0.dist-info"
     metadata.mkdir()
     (metadata / "entry_points.txt").write_text(f"[berth.plugins]\nHeadroom = {entries['Headroom']}\n")
-    (tmp_path / "deploy").symlink_to(ROOT / "deploy")
     (command,) = [text for language, text in BLOCKS if language == "sh"]
     result = python("scheduler", *shlex.split(command)[1:], "--self-check")
     assert re.search(r"Headroom +192 +174", result.stdout), result.stderr
