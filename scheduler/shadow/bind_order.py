@@ -24,16 +24,16 @@ if TYPE_CHECKING:
     from scheduler.cache.state import ClusterState
     from scheduler.framework.runtime.profile import Profile
 
-_STARTS: Final = 12
-"""From how many places, evenly spread, a sample is tried at most."""
-_LEAST_CHANCE: Final = 1e-6
-"""A sample that is less likely than this explains nothing."""
+_START_COUNT: Final = 12
+"""The approximate number of evenly spaced start indexes from which a sample is tried."""
+_MIN_PROBABILITY: Final = 1e-6
+"""The minimum probability at which a random sample is accepted as an explanation."""
 
 
 def decide(state: ClusterState, profile: Profile, pod: PodInfo, *, algorithm: Algorithm | None = None) -> Decision:
-    """A decision on a pod, feasible nodes or none; all nodes are looked at unless the algorithm says otherwise.
+    """Return the decision for a pod, even if no node is feasible.
 
-    Raises PluginError, and NoNodesError.
+    All nodes are evaluated, unless `algorithm` samples them. Raises PluginError or NoNodesError.
     """
     begun: list[Decision] = []
     cycle = Cycle(pod, state, profile.name)
@@ -44,7 +44,7 @@ def decide(state: ClusterState, profile: Profile, pod: PodInfo, *, algorithm: Al
 
 @contextmanager
 def without(state: ClusterState, uids: Sequence[str]) -> Iterator[bool]:
-    """The state without some of its pods, for a while; yields whether all of them were there."""
+    """Temporarily remove pods from the state. Yield whether all of them were present."""
     with state.what_if() as trial:
         pods = [state.pods.get(uid) for uid in uids]
         for pod in pods:
@@ -54,7 +54,7 @@ def without(state: ClusterState, uids: Sequence[str]) -> Iterator[bool]:
 
 
 def chosen_among_best(decision: Decision, node: str) -> bool:
-    """Whether a node is among those of the highest total; whether there is none, where none was chosen."""
+    """Return whether `node` has the highest total. If `node` is "", return whether no node is feasible."""
     if not node:
         return not len(decision.feasible)
     row = decision.cycle.state.nodes.rows.get(node)
@@ -62,8 +62,11 @@ def chosen_among_best(decision: Decision, node: str) -> bool:
 
 
 class Explanation(NamedTuple):
-    """What must be assumed for a choice to be the best: the pods in flight that the other scheduler had not counted,
-    and how many nodes that fit it looked at (None for all)."""
+    """The assumptions under which the other scheduler's choice is among the best.
+
+    `left_out` is the number of in-flight pods that it had not counted. `sampled` is the number of feasible nodes that
+    it scored, or None for all.
+    """
 
     left_out: int
     sampled: int | None
@@ -80,15 +83,15 @@ def explanation(
     excluded: Sequence[str] = (),
     percentage: int,
 ) -> Explanation | None:
-    """Under which circumstances `node` ("" for none) is among the best, the simplest first; None if under none.
+    """Return the simplest assumptions under which `node` ("" for no node) is among the best, or None.
 
-    `earlier` and `later` are the UIDs of pods, the latest bind first, that were bound before and after the pod and
-    may or may not have been counted. The `excluded` pods and the pod itself are never counted. `percentage` is the
-    percentageOfNodesToScore of profiles without one of their own. Raises PluginError, NoNodesError.
+    `earlier` and `later` are the UIDs of the pods bound before and after this pod, latest bind first; the other
+    scheduler may or may not have counted them. The `excluded` pods and the pod itself are never counted. `percentage`
+    is the percentageOfNodesToScore of profiles that do not set one. Raises PluginError or NoNodesError.
     """
-    ways = dict.fromkeys(_uncounted(state, node, (*later, *earlier)))
+    candidates = dict.fromkeys(_uncounted_sets(state, node, (*later, *earlier)))
     for sampling in (False, True):
-        for uids in ways:
+        for uids in candidates:
             with without(state, list(dict.fromkeys([pod.uid, *excluded, *uids]))):
                 if not sampling:
                     if chosen_among_best(decide(state, profile, pod), node):
@@ -100,19 +103,22 @@ def explanation(
     return None
 
 
-def _uncounted(state: ClusterState, node: str, binds: tuple[str, ...]) -> Iterator[tuple[str, ...]]:
-    """Pods in flight that the other scheduler may not have counted: the last ones, those on the chosen node, and those
-    in its zone. Any set may be the right one, and these are the ones that speak against the node."""
+def _uncounted_sets(state: ClusterState, node: str, binds: tuple[str, ...]) -> Iterator[tuple[str, ...]]:
+    """Yield sets of in-flight pods that the other scheduler may not have counted.
+
+    Any subset is possible, so only those most likely to count against the node are tried: the latest binds, the pods on
+    the node, and the pods in its zone.
+    """
     yield from (binds[:count] for count in range(len(binds) + 1))
     row = state.nodes.rows.get(node)
     if row is None:
         return
-    flying = [(uid, place.node_name) for uid in binds if (place := state.pods.get(uid)) is not None]
-    yield tuple(uid for uid, name in flying if name == node)
+    in_flight = [(uid, placed.node_name) for uid in binds if (placed := state.pods.get(uid)) is not None]
+    yield tuple(uid for uid, name in in_flight if name == node)
     zone = zone_key(state.nodes.node(row))
     yield tuple(
         uid
-        for uid, name in flying
+        for uid, name in in_flight
         if name in state.nodes and zone_key(state.nodes.node(state.nodes.rows[name])) == zone
     )
 
@@ -136,15 +142,16 @@ def _likely_sample_size(state: ClusterState, profile: Profile, pod: PodInfo, nod
     if decision.totals is None or others < size or not chosen.any():
         return None
     better = int(np.count_nonzero(decision.totals > decision.totals[chosen]))
-    chance = math.comb(others - better, size - 1) / math.comb(others, size - 1)
-    return size if chance >= _LEAST_CHANCE else None
+    probability = math.comb(others - better, size - 1) / math.comb(others, size - 1)
+    return size if probability >= _MIN_PROBABILITY else None
 
 
 def agreeing_sample(state: ClusterState, profile: Profile, pod: PodInfo, node: str, percentage: int) -> Decision | None:
-    """A decision on a sample of the nodes in which `node` is among the best; None where none was found.
+    """Return a decision on a node sample in which `node` is among the best, or None if no such sample is found.
 
-    Where a search would have to begin so that it ends before it comes to a better node is tried first, then some places
-    evenly spread, since scores depend on the other nodes in the sample. Raises PluginError, NoNodesError.
+    The first sample starts just after the nearest preceding better node, so that it is most likely to miss all better
+    nodes. Evenly spaced starts follow, because scores depend on the other nodes in the sample. Raises PluginError or
+    NoNodesError.
     """
     total = len(state.nodes)
     percentage = _percentage(profile, percentage)
@@ -152,7 +159,7 @@ def agreeing_sample(state: ClusterState, profile: Profile, pod: PodInfo, node: s
     if row is None or percentage >= ALL_NODES or nodes_to_find(percentage, total) >= total:
         return None
     algorithm = Algorithm(state, percentage_of_nodes_to_score=percentage)
-    for start in _starts(decide(state, profile, pod), row):
+    for start in _start_indexes(decide(state, profile, pod), row):
         algorithm.next_start = start
         decision = decide(state, profile, pod, algorithm=algorithm)
         if chosen_among_best(decision, node):
@@ -160,16 +167,16 @@ def agreeing_sample(state: ClusterState, profile: Profile, pod: PodInfo, node: s
     return None
 
 
-def _starts(decision: Decision, row: int) -> Iterator[int]:
-    """Places in the order of nodes from which a search may find the node in a row to be the best, by promise."""
+def _start_indexes(decision: Decision, row: int) -> Iterator[int]:
+    """Yield start indexes in the node order whose sample may rank `row` best, most promising first."""
     if decision.totals is None or row not in decision.feasible:
         return
     order = decision.cycle.state.nodes.order.rows()
     totals = np.full(decision.cycle.nodes.size, -1, np.int64)
     totals[decision.feasible] = decision.totals
-    place = int(np.flatnonzero(order == row)[0])
-    turned = np.roll(totals[order], -place)  # the node itself comes first
-    better = np.flatnonzero(turned > turned[0])
+    index = int(np.flatnonzero(order == row)[0])
+    rotated = np.roll(totals[order], -index)  # the node itself comes first
+    better = np.flatnonzero(rotated > rotated[0])
     if len(better):
-        yield (place + int(better[-1]) + 1) % len(order)
-    yield from ((place - back) % len(order) for back in range(0, len(order), max(1, len(order) // _STARTS)))
+        yield (index + int(better[-1]) + 1) % len(order)
+    yield from ((index - offset) % len(order) for offset in range(0, len(order), max(1, len(order) // _START_COUNT)))

@@ -33,8 +33,8 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 
-class _Open(msgspec.Struct):
-    """A difference that overlapping binds may still explain. `tried_with` is `late_binds` at the last try."""
+class _OpenDifference(msgspec.Struct):
+    """A difference that overlapping binds may still explain. `tried_with` is `late_binds` at the last check."""
 
     observation: Observation
     overlap: Overlap
@@ -42,10 +42,10 @@ class _Open(msgspec.Struct):
 
 
 class Observer(EventHandlers):
-    """Handlers for informers that keep the state, and compare each placement of the profiles' pods before it counts.
+    """Informer handlers that update the cluster state, and compare each placement before adding the pod to its node.
 
-    `scheduler` is fed nothing to schedule: its profiles decide, and its state follows the cluster. A pod counts for the
-    profile that it names.
+    `scheduler` receives no pods to schedule: only its profiles and its state are used. Each pod is compared using the
+    profile that its schedulerName names.
     """
 
     def __init__(
@@ -65,22 +65,22 @@ class Observer(EventHandlers):
         self._waiting: dict[str, Attempt] = {}
         self._bound: deque[Attempt] = deque(maxlen=HISTORY)
         self._position = 0
-        self._open: list[_Open] = []
+        self._open: list[_OpenDifference] = []
         self.begun = False
         """Whether the initial sync is over. Pods in the initial list were decided before observation began."""
 
     @property
     def waiting(self) -> int:
-        """How many pods wait for the other scheduler."""
+        """The number of pods that are waiting for the other scheduler."""
         return len(self._waiting)
 
     @property
     def open(self) -> int:
-        """How many differences may still turn out to be ones of order."""
+        """The number of differences that bind order may still explain."""
         return len(self._open)
 
     def pod(self, old: Pod | None, new: Pod | None) -> None:
-        """A pod came, changed or went."""
+        """Handle a pod's addition, update or deletion."""
         self._position += 1
         if new is None:
             assert old is not None
@@ -88,11 +88,11 @@ class Observer(EventHandlers):
             super().pod(old, new)
         elif not new.spec.node_name and new.spec.scheduler_name in self._profiles:
             if (pod := self._read_pod(new)) is not None:
-                self._pending(pod)
+                self._on_pending(pod)
             else:
                 self._stop_waiting(new.metadata.uid)
         elif new.spec.node_name and self._state.pods.get(new.metadata.uid) is None:
-            self._placed(old, new)
+            self._on_bound(old, new)
         else:
             super().pod(old, new)
 
@@ -109,11 +109,11 @@ class Observer(EventHandlers):
                 still_open.append(item)
         self._open = still_open
 
-    # following attempts
+    # tracking attempts
 
-    def _pending(self, pod: PodInfo) -> None:
+    def _on_pending(self, pod: PodInfo) -> None:
         attempt = self._waiting.get(pod.uid)
-        known_refusal = None if attempt is None else _refusal(attempt.pod)
+        known_refusal = None if attempt is None else _unschedulable_message(attempt.pod)
         if attempt is None:
             attempt = self._waiting[pod.uid] = Attempt(
                 pod=pod,
@@ -130,7 +130,7 @@ class Observer(EventHandlers):
             attempt.pod = replace(pod, nominated_node_name="")
             return
         attempt.pod = pod
-        refused = _refusal(pod) not in (None, known_refusal)
+        refused = _unschedulable_message(pod) not in (None, known_refusal)
         if refused or attempt.in_order:
             self._waiting[pod.uid] = replace(attempt, queued=self._position, in_order=False)
             self._end(attempt)
@@ -138,7 +138,7 @@ class Observer(EventHandlers):
             self._compare(attempt, "")
             self.settle()
 
-    def _placed(self, old: Pod | None, new: Pod) -> None:
+    def _on_bound(self, old: Pod | None, new: Pod) -> None:
         """Compare a pod's placement, then count the pod on its node."""
         uid = new.metadata.uid
         attempt = self._stop_waiting(uid)
@@ -199,9 +199,9 @@ class Observer(EventHandlers):
         if found.agrees:
             self._tally.add(observation)
         else:
-            self._open.append(_Open(observation, Overlap(attempt, self._bound, self._waiting.values())))
+            self._open.append(_OpenDifference(observation, Overlap(attempt, self._bound, self._waiting.values())))
 
-    def _explain(self, item: _Open) -> Observation | None:
+    def _explain(self, item: _OpenDifference) -> Observation | None:
         """Return the observation as OtherOrder or Sampled, or None if the binds known so far do not explain it."""
         overlap, pod = item.overlap, item.overlap.attempt.pod
         if item.tried_with == overlap.late_binds:
@@ -219,7 +219,7 @@ class Observer(EventHandlers):
                 percentage=self._percentage,
             )
         except (PluginError, NoNodesError) as exc:
-            log.warning("Pod %s was not compared in another order: %s", pod.key, exc)
+            log.warning("Pod %s could not be compared in a different bind order: %s", pod.key, exc)
             return None
         # Without any assumption, the choice is only the best now because the cluster has changed since.
         if found is None or not (detail := self._assumptions(found, overlap)):
@@ -230,9 +230,9 @@ class Observer(EventHandlers):
     def _assumptions(self, found: Explanation, overlap: Overlap) -> str:
         parts = []
         if overlap.late_binds:
-            parts.append(f"decided after {_counted(overlap.late_binds, 'bind')} that became known later")
+            parts.append(f"decided after {_plural(overlap.late_binds, 'bind')} that became known later")
         if left_out := found.left_out + len(overlap.overtaking):
-            parts.append(f"decided before {_counted(left_out, 'bind')} in flight counted")
+            parts.append(f"decided without counting {_plural(left_out, 'bind')} in flight")
         if found.sampled is not None:
             parts.append(f"the best of the {found.sampled} nodes that fit in a sample of {len(self._state.nodes)}")
         return ", and ".join(parts)
@@ -243,11 +243,11 @@ def _has_failed(pod: PodInfo) -> bool:
     return pod.scheduled_condition is not None and pod.scheduled_condition.reason != "SchedulingGated"
 
 
-def _refusal(pod: PodInfo) -> str | None:
+def _unschedulable_message(pod: PodInfo) -> str | None:
     """Return the message of the pod's Unschedulable condition, if it has one."""
     condition = pod.scheduled_condition
     return condition.message if condition is not None and condition.reason == "Unschedulable" else None
 
 
-def _counted(count: int, what: str) -> str:
+def _plural(count: int, what: str) -> str:
     return f"{count} {what}" if count == 1 else f"{count} {what}s"

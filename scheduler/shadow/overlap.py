@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from scheduler.cache.pods import PodInfo
 
 HISTORY: Final = 1024
-"""The number of binds by which a bind can be out of order."""
+"""The maximum number of binds by which a bind can be out of order."""
 _UNORDERED_BINDS: Final = 8
 _UNORDERED_SECONDS: Final = 5.0
 """Where the queue does not determine the order, only this many binds on each side, this close in time, overlap."""

@@ -15,17 +15,17 @@ from scheduler.explain.agreement import Agreement  # noqa: TC001 - msgspec resol
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
 
-_TIMES: Final = 100_000
-"""How many of the last durations percentiles are taken of."""
+_MAX_DURATIONS: Final = 100_000
+"""The number of most recent durations from which percentiles are computed."""
 
 
 class Outcome(enum.StrEnum):
-    """How an observed decision compares.
+    """The result of comparing an observed decision with Berth's.
 
-    - Agreed: the node that was chosen is among the best; or neither found one.
-    - OtherOrder: it is, once overlapping binds are counted in an order that the queue allows.
-    - Sampled: it is the best of some sample of the nodes such as the other scheduler looks at.
-    - Different: none of this.
+    - Agreed: the chosen node is among the best, or neither scheduler found a node.
+    - OtherOrder: they agree once overlapping binds are counted in an order that the queue allows.
+    - Sampled: the chosen node is the best in a node sample that the other scheduler could have used.
+    - Different: none of the above.
     """
 
     AGREED = "Agreed"
@@ -35,10 +35,10 @@ class Outcome(enum.StrEnum):
 
 
 class Observation(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, rename="camel"):
-    """One decision of the other scheduler. `time` in seconds since the epoch.
+    """One decision of the other scheduler. `time` is in seconds since the epoch.
 
-    `detail` says in words what was assumed where that took more than to decide. `observed_seconds`: from when the pod
-    was seen waiting until it was seen bound; `decision_seconds`: what the decision took here.
+    `detail` describes the assumptions behind an OtherOrder or Sampled outcome. `observed_seconds` is the time from
+    seeing the pod pending to seeing its bind or rejection. `decision_seconds` is the duration of Berth's decision.
     """
 
     time: float
@@ -52,13 +52,13 @@ class Observation(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True,
     decision_seconds: float = 0.0
 
     def __str__(self) -> str:
-        """The observation in a sentence."""
-        said = f"{self.pod}: {self.agreement}"
-        return f"{said} ({self.detail})" if self.detail else said
+        """Describe the observation in one sentence."""
+        text = f"{self.pod}: {self.agreement}"
+        return f"{text} ({self.detail})" if self.detail else text
 
 
 class Percentiles(msgspec.Struct, frozen=True):
-    """Seconds, and of how many."""
+    """Percentiles of `count` durations, in seconds."""
 
     count: int = 0
     p50: float = 0.0
@@ -68,13 +68,14 @@ class Percentiles(msgspec.Struct, frozen=True):
 
 
 class Report(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, rename="camel"):
-    """All that was observed. `outcomes` counts decisions by kind.
+    """The summary of all observations. `outcomes` counts the decisions by outcome.
 
-    `exact_agreement` is the share, 0 to 1, that is Agreed (None without decisions). `agreement` also includes
-    OtherOrder and Sampled, which rest on assumptions. `version_warning` is set if there is version skew.
+    `exact_agreement` is the share of Agreed decisions, from 0 to 1, or None if there are no decisions. `agreement` also
+    includes OtherOrder and Sampled, which rest on assumptions. `version_warning` is set if there is version skew.
 
-    `placed` are pods that the other scheduler found a node for, `refused` such as it found none for. `behind` counts
-    differences by the plugins that they come from. `skipped` are pods that were bound before they were seen waiting.
+    `placed` counts the decisions in which the other scheduler found a node, and `refused` those in which it did not.
+    `behind` counts the differences by the plugins that cause them. `skipped` counts the pods that were bound before
+    they were seen pending, and `failed` the decisions that could not be compared.
     """
 
     schedulers: tuple[str, ...]
@@ -110,14 +111,14 @@ class Tally:
         self._outcomes: Counter[Outcome] = Counter()
         self._placed = 0
         self._behind: Counter[str] = Counter()
-        self._observed_seconds: deque[float] = deque(maxlen=_TIMES)
-        self._decision_seconds: deque[float] = deque(maxlen=_TIMES)
+        self._observed_seconds: deque[float] = deque(maxlen=_MAX_DURATIONS)
+        self._decision_seconds: deque[float] = deque(maxlen=_MAX_DURATIONS)
         self._differences: deque[Observation] = deque(maxlen=differences)
         self._on_add = on_add
 
     @property
     def observed(self) -> int:
-        """How many decisions have come to an outcome."""
+        """The number of decisions that have an outcome."""
         return self._outcomes.total()
 
     def add(self, observation: Observation) -> None:
@@ -134,7 +135,7 @@ class Tally:
             self._on_add(observation)
 
     def report(self) -> Report:
-        """All so far."""
+        """Return the report of all observations so far."""
         observed = self.observed
         different = self._outcomes[Outcome.DIFFERENT]
         return Report(
@@ -157,5 +158,5 @@ class Tally:
 def _percentiles(seconds: deque[float]) -> Percentiles:
     if not seconds:
         return Percentiles()
-    p50, p90, p99, most = np.percentile(np.array(seconds), [50, 90, 99, 100]).tolist()
-    return Percentiles(len(seconds), p50, p90, p99, most)
+    p50, p90, p99, maximum = np.percentile(np.array(seconds), [50, 90, 99, 100]).tolist()
+    return Percentiles(len(seconds), p50, p90, p99, maximum)

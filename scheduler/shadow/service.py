@@ -40,10 +40,10 @@ if TYPE_CHECKING:
 
 log = logging.getLogger(__name__)
 
-_LOOK: Final = 0.1
-"""Seconds between two looks whether enough was seen."""
-_SYNC_PATIENCE: Final = 30.0
-_STOP_TIME: Final = 2.0
+_POLL_INTERVAL: Final = 0.1
+"""The seconds between checks of the decision and time limits."""
+_SYNC_TIMEOUT: Final = 30.0
+_STOP_TIMEOUT: Final = 2.0
 
 
 class Extent(msgspec.Struct, frozen=True):
@@ -54,9 +54,9 @@ class Extent(msgspec.Struct, frozen=True):
 
 
 def observed_config(config: KubeSchedulerConfiguration, names: Sequence[str]) -> KubeSchedulerConfiguration:
-    """The configuration with the profiles of these schedulers only; all of its profiles if none is named.
+    """Return the configuration with only the named profiles, or with all of them if `names` is empty.
 
-    Raises SettingsError for a name without a profile.
+    Raises SettingsError if a name has no profile.
     """
     known = {profile.scheduler_name: profile for profile in config.profiles}
     if missing := [name for name in names if name not in known]:
@@ -66,7 +66,7 @@ def observed_config(config: KubeSchedulerConfiguration, names: Sequence[str]) ->
 
 
 def default_profiles(config: KubeSchedulerConfiguration, names: Sequence[str]) -> KubeSchedulerConfiguration:
-    """The configuration with its first profile under each of these names."""
+    """Return the configuration with a copy of its first profile for each name."""
     first: Profile = config.profiles[0]
     return replace(config, profiles=tuple(replace(first, scheduler_name=name) for name in names))
 
@@ -83,7 +83,7 @@ class ShadowService:
         settings: Settings,
         *,
         context: str = "",
-        extent: Extent = Extent(),  # noqa: B008 - it can't be changed
+        extent: Extent = Extent(),  # noqa: B008 - it is immutable
         on_observation: Callable[[Observation], None] = lambda _: None,
         on_progress: Callable[[Tally, int], None] = lambda _tally, _waiting: None,
     ) -> None:
@@ -98,16 +98,21 @@ class ShadowService:
         for profile in settings.config.profiles:
             self._observing.start_at_zero(profile.scheduler_name, map(str, Outcome))
         self._on_observation = on_observation
-        self._tally = Tally((profile.scheduler_name for profile in settings.config.profiles), on_add=self._observed)
-        self._asked_to_stop = asyncio.Event()
+        self._tally = Tally(
+            (profile.scheduler_name for profile in settings.config.profiles), on_add=self._record_observation
+        )
+        self._stop_requested = asyncio.Event()
         self._synced = False
 
     def stop(self) -> None:
-        """Ask for the end."""
-        self._asked_to_stop.set()
+        """Ask `run` to stop and return its report."""
+        self._stop_requested.set()
 
     async def run(self) -> Report:
-        """Observe; what came of it. Raises StartError where it can't begin, TaskDiedError where it can't go on."""
+        """Observe the cluster and return the report.
+
+        Raises StartError if observation cannot start, and TaskDiedError if a background task fails.
+        """
         supervisor = Supervisor()
         scheduler = self._assemble()
         observer = Observer(scheduler, self._tally)
@@ -131,7 +136,7 @@ class ShadowService:
             try:
                 await self._watch(informers, supervisor, observer, scheduler)
             finally:
-                await supervisor.stop(_STOP_TIME)
+                await supervisor.stop(_STOP_TIMEOUT)
                 if server is not None:
                     await server.stop()
         observer.settle(all_open=True)
@@ -161,12 +166,12 @@ class ShadowService:
         try:
             await self._sync(informers)
             if scheduler.blocked:
-                raise StartError(f"the cluster can't be read: {'; '.join(scheduler.blocked.values())}")
+                raise StartError(f"cannot read the cluster: {'; '.join(scheduler.blocked.values())}")
             observer.begun = self._synced = True
             collect_and_freeze_heap()
             log.info("Observing %s", ", ".join(profile.scheduler_name for profile in self._settings.config.profiles))
             end = None if self._extent.seconds is None else time.monotonic() + self._extent.seconds
-            while not (self._asked_to_stop.is_set() or ended.done() or self._enough(observer, end)):
+            while not (self._stop_requested.is_set() or ended.done() or self._limit_reached(observer, end)):
                 observer.settle()
                 self._on_progress(self._tally, observer.waiting)
                 await self._pause()
@@ -176,19 +181,19 @@ class ShadowService:
             ended.cancel()
 
     async def _sync(self, informers: Informers) -> None:
-        """Wait for the first lists. Raises StartError if they can't be had."""
+        """Wait for the informers' initial sync. Raises StartError on timeout."""
         try:
-            await informers.wait_for_sync(_SYNC_PATIENCE)
+            await informers.wait_for_sync(_SYNC_TIMEOUT)
         except SyncTimeoutError as exc:
-            raise StartError(f"the cluster can't be read: {exc}") from exc
+            raise StartError(f"cannot read the cluster: {exc}") from exc
 
     async def _pause(self) -> None:
         try:
-            await asyncio.wait_for(self._asked_to_stop.wait(), _LOOK)
+            await asyncio.wait_for(self._stop_requested.wait(), _POLL_INTERVAL)
         except TimeoutError:
             return
 
-    def _enough(self, observer: Observer, end: float | None) -> bool:
+    def _limit_reached(self, observer: Observer, end: float | None) -> bool:
         wanted = self._extent.decisions
         if wanted is not None and self._tally.observed + observer.open >= wanted:
             return True
@@ -197,7 +202,7 @@ class ShadowService:
     def _not_synced(self) -> str | None:
         return None if self._synced else "handlers are not fully synchronized"
 
-    def _observed(self, observation: Observation) -> None:
+    def _record_observation(self, observation: Observation) -> None:
         different = observation.outcome is Outcome.DIFFERENT
         self._observing.observed(
             observation.scheduler,

@@ -21,7 +21,7 @@ _STYLES: Final = {Outcome.AGREED: "green", Outcome.DIFFERENT: "yellow"}
 
 
 def report_parts(report: Report, *, limit: int) -> list[Part]:
-    """A sentence, counts, times, the plugins behind differences and the last `limit` of these."""
+    """Render the summary, outcome counts, latencies, differing plugins and the last `limit` differences."""
     parts: list[Part] = [Styled(_sentence(report), "bold")]
     if not report.observed:
         return parts + _notes(report)
@@ -74,5 +74,5 @@ def _sentence(report: Report) -> str:
 
 
 def _times(seconds: Percentiles) -> tuple[str, str, str, str]:
-    p50, p90, p99, most = (f"{value * 1000:.2f}" for value in (seconds.p50, seconds.p90, seconds.p99, seconds.max))
-    return p50, p90, p99, most
+    p50, p90, p99, maximum = (f"{value * 1000:.2f}" for value in (seconds.p50, seconds.p90, seconds.p99, seconds.max))
+    return p50, p90, p99, maximum

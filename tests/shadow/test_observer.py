@@ -139,7 +139,7 @@ def test_binds_that_overtook_it_explain_a_choice(world: World) -> None:
     world.bind("c", "n1")
     world.bind("a", "n2")
     assert world.outcomes == [("b", Outcome.AGREED), ("c", Outcome.AGREED), ("a", Outcome.OTHER_ORDER)]
-    assert world.seen[2].detail == "decided before 2 binds in flight counted"
+    assert world.seen[2].detail == "decided without counting 2 binds in flight"
 
 
 async def test_a_bind_that_is_seen_later_explains_a_choice() -> None:
