@@ -49,7 +49,7 @@ def add_parser(subparsers: SubParsers) -> None:
 
 
 def main(namespace: argparse.Namespace) -> int:
-    """Print the effective configuration, or the gates."""
+    """Print the effective configuration, the feature gates or the RBAC rules."""
     from scheduler.assembly.configuration import all_plugins, check_plugins, read_config, supported_gates
     from scheduler.assembly.declarations import rbac_rules
     from scheduler.assembly.volcano_settings import read_volcano_settings

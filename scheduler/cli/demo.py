@@ -23,11 +23,11 @@ if TYPE_CHECKING:
 
 _EXAMPLES: Final = Path(__file__).parents[1] / "simulate" / "examples"
 _GREEN: Final = "\x1b[32m"
-_PLAIN: Final = "\x1b[0m"
+_RESET: Final = "\x1b[0m"
 
 
 def add_parser(subparsers: SubParsers) -> None:
-    """Add the command to those of `berth`."""
+    """Add the subcommand's parser."""
     parser = add_command(
         subparsers,
         "demo",
@@ -45,7 +45,7 @@ def add_parser(subparsers: SubParsers) -> None:
 
 
 def main(namespace: argparse.Namespace) -> int:
-    """Run the command; its exit status."""
+    """Run the command and return its exit status."""
     from scheduler.simulate.admission import AdmissionError
     from scheduler.simulate.inputs.manifests import ManifestError
     from scheduler.simulate.world import ChangeError
@@ -80,19 +80,19 @@ def _main(paths: Sequence[str], seed: int) -> int:
 def _print_bound(decision: PodDecision) -> None:
     pod, node = (escape_line(text, sys.stdout.encoding) for text in (decision.pod, f"{decision.node:<8}"))
     if sys.stdout.isatty():
-        node = f"{_GREEN}{node}{_PLAIN}"
+        node = f"{_GREEN}{node}{_RESET}"
     print(f"{pod:<24} -> {node} {_reason(decision)}", file=unwrapped(sys.stdout))
 
 
 def _reason(decision: PodDecision) -> str:
     record = decision.record
-    fit, every = len(record.feasible), len(record.feasible) + len(record.infeasible)
+    fit, total = len(record.feasible), len(record.feasible) + len(record.infeasible)
     if fit == 1:
-        return f"the only one of {every} nodes that fits"
+        return f"the only one of {total} nodes that fits"
     points = record.feasible[decision.node or ""].total
     ties = len(record.best) - 1
     what = f"as many as {ties} other{'' if ties == 1 else 's'}" if ties else "the most"
-    return f"{points} points, {what}; {fit} of {every} nodes fit"
+    return f"{points} points, {what}; {fit} of {total} nodes fit"
 
 
 def _report_parts(report: DemoReport) -> list[Part]:

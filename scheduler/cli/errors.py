@@ -23,7 +23,7 @@ def complain(problem: object, *, code: int = BAD_INPUT) -> int:
 
 
 def warn(problem: str) -> None:
-    """Print what a user should know, though it keeps nothing from going on."""
+    """Print a warning to standard error."""
     note(f"berth: warning: {problem}")
 
 

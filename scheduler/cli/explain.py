@@ -46,7 +46,7 @@ Exit status: 0 on success, 1 on failure (not found, unreachable or forbidden), 2
 
 
 def add_parser(subparsers: SubParsers) -> None:
-    """Add the command to those of `berth`."""
+    """Add the subcommand's parser."""
     from scheduler.cli.remote import PERMISSIONS, add_flags
 
     parser = add_command(
@@ -78,7 +78,7 @@ def add_parser(subparsers: SubParsers) -> None:
 
 
 def main(namespace: argparse.Namespace) -> int:
-    """Run the command; its exit status."""
+    """Run the command and return its exit status."""
     word, slash, name = namespace.kind.partition("/")
     kind = find_type(word)
     if kind is None:
@@ -87,14 +87,14 @@ def main(namespace: argparse.Namespace) -> int:
     if (slash and namespace.name) or name.count("/") > 1 or not all(name.split("/")):
         return complain(f"name one object: explain {word} NAME, or explain {word}/NAME")
     namespace.kind, namespace.name = kind.singular, name
-    if problem := _unusable(namespace):
+    if problem := _flag_conflict(namespace):
         return complain(problem)
     if kind == NODE:
         return groups.run(_explain_node(namespace))
     return groups.run(_explain_group(namespace) if kind == POD_GROUP else _explain_pod(namespace, kind))
 
 
-def _unusable(namespace: argparse.Namespace) -> str:
+def _flag_conflict(namespace: argparse.Namespace) -> str:
     if namespace.kind == "node" and (namespace.node or namespace.attempt is not None or namespace.from_cluster):
         return "--node, --attempt and --from-cluster apply only to explain pod"
     if namespace.attempt is not None and (namespace.fresh or namespace.from_cluster):
@@ -113,7 +113,7 @@ async def _explain_group(namespace: argparse.Namespace) -> int:
     from scheduler.cli.remote import connection_of
     from scheduler.explain.text.groups import group_parts
 
-    key = _names(namespace, await connection_of(namespace) if groups.uses_cluster(namespace) else None)
+    key = _namespace_and_name(namespace, await connection_of(namespace) if groups.uses_cluster(namespace) else None)
     view = await groups.fetch(namespace, lambda scheduler: scheduler.pod_group(*key), lambda local: local.group(*key))
     return groups.print_view(namespace, view, group_parts)
 
@@ -140,41 +140,43 @@ async def _explain_pod(namespace: argparse.Namespace, kind: ObjectType) -> int:
     from scheduler.remote.workloads import choose_pod
 
     connection = await connection_of(namespace)
-    where, name = _names(namespace, connection)
+    pod_namespace, name = _namespace_and_name(namespace, connection)
     if kind != POD:
         async with Session(connection, qps=0) as session:
-            name, summary = await choose_pod(session, kind, where, name)
+            name, summary = await choose_pod(session, kind, pod_namespace, name)
         note(f"{summary}. Explaining pod/{name}.")
     if namespace.from_cluster:
-        return _print(namespace, await _here(namespace, where, name))
+        return _print(namespace, await _evaluate_locally(namespace, pod_namespace, name))
     try:
         async with asking(namespace, connection) as scheduler:
-            explanation = await _asked(scheduler, namespace, where, name)
+            explanation = await _query_scheduler(scheduler, namespace, pod_namespace, name)
     except NoSchedulerError as exc:
         if namespace.recorded or namespace.attempt is not None:
             raise
         print(f"{escape_message(str(exc))}\n{groups.LOCAL_NOTICE}", file=sys.stderr)
-        explanation = await _here(namespace, where, name)
+        explanation = await _evaluate_locally(namespace, pod_namespace, name)
     return _print(namespace, explanation)
 
 
-def _names(namespace: argparse.Namespace, connection: Connection | None) -> tuple[str, str]:
-    within, slash, name = namespace.name.rpartition("/")
-    return (within if slash else namespace.namespace or (connection.namespace if connection else "") or "default"), name
+def _namespace_and_name(namespace: argparse.Namespace, connection: Connection | None) -> tuple[str, str]:
+    prefix, slash, name = namespace.name.rpartition("/")
+    return (prefix if slash else namespace.namespace or (connection.namespace if connection else "") or "default"), name
 
 
-async def _asked(scheduler: DecisionsClient, namespace: argparse.Namespace, where: str, name: str) -> PodExplanation:
-    """What the scheduler says."""
+async def _query_scheduler(
+    scheduler: DecisionsClient, namespace: argparse.Namespace, pod_namespace: str, name: str
+) -> PodExplanation:
+    """Build a pod's explanation from the running scheduler's responses."""
     from scheduler.explain.explanation import explain
     from scheduler.remote.leader import ReachError
 
-    pod = await scheduler.pod(where, name)
+    pod = await scheduler.pod(pod_namespace, name)
     if pod is None:
-        raise ReachError(f"the scheduler knows no pod {where}/{name}: set its namespace with -n NAMESPACE")
-    decision = await _recorded(scheduler, namespace, pod)
-    evaluation = await _fresh(scheduler, namespace, pod, decision, where, name)
+        raise ReachError(f"the scheduler knows no pod {pod_namespace}/{name}: set its namespace with -n NAMESPACE")
+    decision = await _recorded_decision(scheduler, namespace, pod)
+    evaluation = await _fresh_evaluation(scheduler, namespace, pod, decision, pod_namespace, name)
     now = evaluation.time if evaluation is not None else await _now(scheduler)
-    compared = await _compared(scheduler, decision, namespace.node)
+    compared = await _fetch_comparisons(scheduler, decision, namespace.node)
     return explain(pod, time=now, decision=decision, evaluation=evaluation, asked=namespace.node, compared=compared)
 
 
@@ -188,10 +190,10 @@ async def _now(scheduler: DecisionsClient) -> str:
     return format_time(time.time())
 
 
-async def _compared(
+async def _fetch_comparisons(
     scheduler: DecisionsClient, decision: Decision | None, asked: Sequence[str]
 ) -> list[NodeComparison]:
-    """The node of a record against the next best and those that were asked for, in the scheduler's words."""
+    """Fetch the scheduler's comparisons of the recorded node with the runner-up and the requested nodes."""
     from scheduler.remote.api_client import ForbiddenError
 
     if decision is None or not decision.summary.node or not decision.summary.id:
@@ -203,30 +205,32 @@ async def _compared(
     return list(known.values())
 
 
-async def _recorded(scheduler: DecisionsClient, namespace: argparse.Namespace, pod: PodView) -> Decision | None:
+async def _recorded_decision(
+    scheduler: DecisionsClient, namespace: argparse.Namespace, pod: PodView
+) -> Decision | None:
     if namespace.attempt is not None and (pod.latest is None or pod.latest.summary.id != namespace.attempt):
         return await scheduler.decision(namespace.attempt)
     return None if namespace.fresh else pod.latest
 
 
-async def _fresh(
+async def _fresh_evaluation(
     scheduler: DecisionsClient,
     namespace: argparse.Namespace,
     pod: PodView,
     decision: Decision | None,
-    where: str,
+    pod_namespace: str,
     name: str,
 ) -> Evaluation | None:
-    """A fresh evaluation where it says more: for a pod without a node, or one of which nothing is on record."""
+    """Fetch a fresh evaluation if it adds information: the pod is pending, or no recorded attempt is shown."""
     if namespace.recorded or namespace.attempt is not None:
         return None
     if decision is not None and (pod.state != "Pending" or pod.yields_to):
         return None
-    return await scheduler.evaluation(where, name)
+    return await scheduler.evaluation(pod_namespace, name)
 
 
-async def _here(namespace: argparse.Namespace, where: str, name: str) -> PodExplanation:
-    """What this process decides, from the cluster's objects."""
+async def _evaluate_locally(namespace: argparse.Namespace, pod_namespace: str, name: str) -> PodExplanation:
+    """Evaluate the pod in this process, from the cluster's objects."""
     from scheduler.api.objects import Pod
     from scheduler.simulate.inputs.live import read_cluster
     from scheduler.simulate.local_explain import evaluate_here
@@ -236,12 +240,13 @@ async def _here(namespace: argparse.Namespace, where: str, name: str) -> PodExpl
         warn(live.version.warning)
     pods = (one for one in live.objects if isinstance(one, Pod) and one.metadata.name == name)
     if any(
-        (pod.metadata.namespace, pod.spec.scheduler_name) == (where, namespace.volcano_scheduler_name) for pod in pods
+        (pod.metadata.namespace, pod.spec.scheduler_name) == (pod_namespace, namespace.volcano_scheduler_name)
+        for pod in pods
     ):
-        return (await groups.load(namespace)).pod(where, name)
+        return (await groups.load(namespace)).pod(pod_namespace, name)
     for text in live.notes:
         note(text)
-    return evaluate_here(live.objects, where, name, asked=namespace.node)
+    return evaluate_here(live.objects, pod_namespace, name, asked=namespace.node)
 
 
 def _print(namespace: argparse.Namespace, explanation: PodExplanation) -> int:

@@ -16,17 +16,17 @@ from scheduler.escaping import escape_line, escape_message
 
 _ERROR_LETTERS: Final = ((logging.CRITICAL, "F"), (logging.ERROR, "E"), (logging.WARNING, "W"))
 _DEBUG_FROM: Final = 4
-"""The verbosity that Kubernetes' conventions give to debugging."""
+"""The verbosity at which debug messages start, by Kubernetes' convention."""
 _LIBRARIES_FROM: Final = 6
 
 
 def level(verbosity: int) -> int:
-    """The level to log from at -v `verbosity`: INFO at 0, a level less for each step, DEBUG from 4 on."""
+    """Return the log level for -v `verbosity`: INFO at 0, one lower for each step, and DEBUG from 4 up."""
     return logging.DEBUG if verbosity >= _DEBUG_FROM else logging.INFO - max(verbosity, 0)
 
 
 def verbosity(levelno: int) -> int:
-    """The -v from which records of a level are logged."""
+    """Return the lowest -v at which records of this level are logged."""
     return min(max(logging.INFO - levelno, 0), _DEBUG_FROM)
 
 
@@ -52,7 +52,7 @@ def _stderr_handler() -> logging.Handler:
 
 
 class KlogFormatter(logging.Formatter):
-    """`I1130 08:09:18.123456    4711 file.py:12] message`, times local."""
+    """Formats records as klog does, in local time: `I1130 08:09:18.123456    4711 file.py:12] message`."""
 
     def format(self, record: logging.LogRecord) -> str:
         """Format a record. Further lines, including a traceback, are indented as in klog."""
@@ -64,10 +64,14 @@ class KlogFormatter(logging.Formatter):
 
 
 class JsonFormatter(logging.Formatter):
-    """One JSON object a line: ts (milliseconds), caller, msg, and v or err, as component-base's JSON format."""
+    """Formats records as component-base does, one JSON object per line.
+
+    The keys are ts (milliseconds), caller, msg, either v or level (for warnings and errors), and stacktrace if there is
+    an exception.
+    """
 
     def format(self, record: logging.LogRecord) -> str:
-        """One record."""
+        """Format a record as one line of JSON."""
         entry: dict[str, object] = {
             "ts": round(record.created * 1000, 4),
             "caller": f"{record.module}/{record.filename}:{record.lineno}",
@@ -89,6 +93,6 @@ def _trace(record: logging.LogRecord) -> list[str]:
 
 
 def flush() -> None:
-    """Write what is still buffered."""
+    """Flush all log handlers."""
     for handler in logging.getLogger().handlers:
         handler.flush()

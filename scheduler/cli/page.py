@@ -31,7 +31,7 @@ Exit status: 0 when stopped, 1 if the scheduler cannot be queried, 2 for invalid
 
 
 def add_parser(subparsers: SubParsers) -> None:
-    """Add the command to those of `berth`."""
+    """Add the subcommand's parser."""
     from scheduler.cli.remote import PERMISSIONS, add_flags
 
     parser = add_command(
@@ -49,7 +49,7 @@ def add_parser(subparsers: SubParsers) -> None:
 
 
 def main(namespace: argparse.Namespace) -> int:
-    """Run the command; its exit status."""
+    """Run the command and return its exit status."""
     from scheduler.client.auth import AuthError
     from scheduler.remote.leader import ReachError
 
@@ -79,18 +79,18 @@ async def _serve(namespace: argparse.Namespace) -> None:
         async with proxy.serving(namespace.port):
             print(proxy.address, flush=True)
             print("Anyone with this URL can query the scheduler with your permissions. Ctrl-C stops.", file=sys.stderr)
-            if not namespace.no_browser and _has_screen():
+            if not namespace.no_browser and _has_display():
                 await _open(proxy.address_once)
             await asyncio.Event().wait()
     finally:
         await requests.close()
 
 
-def _has_screen() -> bool:
-    """Whether a browser would have a window; one in the terminal would only be in the way."""
+def _has_display() -> bool:
+    """Return whether a graphical browser can open. A text browser would take over the terminal."""
     return sys.platform in ("darwin", "win32") or bool(os.environ.get("DISPLAY") or os.environ.get("WAYLAND_DISPLAY"))
 
 
 async def _open(address: str) -> None:
     if not await asyncio.to_thread(webbrowser.open, address):
-        print("No browser could be started: open the address yourself.", file=sys.stderr)
+        print("Cannot start a browser: open the URL above yourself.", file=sys.stderr)

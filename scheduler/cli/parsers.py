@@ -20,7 +20,7 @@ def add_command(
     description: str,
     epilog: str = "",
 ) -> argparse.ArgumentParser:
-    """A parser for the subcommand `name` that keeps the lines of its texts, and takes no abbreviated flags."""
+    """Add a subcommand parser that keeps the line breaks in its help text and rejects abbreviated flags."""
     return subparsers.add_parser(
         name,
         help=help,
@@ -32,7 +32,7 @@ def add_command(
 
 
 def whole(*, least: int) -> Callable[[str], int]:
-    """What reads a whole number that is not below `least`. It raises argparse.ArgumentTypeError."""
+    """Return an argparse type for integers of at least `least`. It raises argparse.ArgumentTypeError."""
 
     def read(text: str) -> int:
         value = _digits(text)
@@ -44,7 +44,7 @@ def whole(*, least: int) -> Callable[[str], int]:
 
 
 def port(text: str) -> int:
-    """A TCP port, or 0 for none in particular. Raises argparse.ArgumentTypeError."""
+    """Parse a TCP port; 0 means unspecified. Raises argparse.ArgumentTypeError."""
     value = _digits(text)
     if value is None or value > 65535:
         raise argparse.ArgumentTypeError(f"{text!r} is not a port from 1 to 65535")

@@ -30,7 +30,7 @@ Exit status: 0, whether pods are waiting or not; 1 if the scheduler cannot be qu
 
 
 def add_parser(subparsers: SubParsers) -> None:
-    """Add the command to those of `berth`."""
+    """Add the subcommand's parser."""
     from scheduler.cli.remote import PERMISSIONS, add_flags
 
     parser = add_command(
@@ -56,7 +56,7 @@ def add_parser(subparsers: SubParsers) -> None:
 
 
 def main(namespace: argparse.Namespace) -> int:
-    """Run the command; its exit status."""
+    """Run the command and return its exit status."""
     from scheduler.api.selector_text import selector_from_text
     from scheduler.api.selectors import SelectorError
     from scheduler.client.auth import AuthError

@@ -25,7 +25,7 @@ Exit status: 0 on success, 1 if the queues cannot be read, 2 for invalid flags.
 
 
 def add_parser(subparsers: SubParsers) -> None:
-    """Add the command to those of `berth`."""
+    """Add the subcommand's parser."""
     parser = add_command(
         subparsers,
         "queues",

@@ -23,7 +23,7 @@ with your token or client certificate. The chart creates the roles: see docs/exp
 
 
 def add_flags(parser: argparse.ArgumentParser) -> None:
-    """Add the flags that say which cluster, and where in it Berth is."""
+    """Add the flags that select the cluster and locate the scheduler in it."""
     cluster = parser.add_argument_group("cluster")
     cluster.add_argument("--kubeconfig", default="", metavar="FILE", help="default: $KUBECONFIG or ~/.kube/config")
     cluster.add_argument("--context", default="", metavar="NAME", help="kubeconfig context")
@@ -45,24 +45,24 @@ def add_flags(parser: argparse.ArgumentParser) -> None:
 
 
 async def connection_of(namespace: argparse.Namespace) -> Connection:
-    """The API server and the credentials of the kubeconfig.
+    """Return the API server connection and credentials from the kubeconfig.
 
-    Raises AuthError, also for flags that would say how to trust a server where none is named.
+    Raises AuthError if they cannot be loaded, or if a TLS flag is given without --server.
     """
     from scheduler.client.auth import AuthError, connect
 
-    trusting = {
+    tls_flags = {
         "--certificate-authority": namespace.certificate_authority,
         "--insecure-skip-tls-verify": namespace.insecure_skip_tls_verify,
     }
-    idle = [flag for flag, given in trusting.items() if given]
-    if idle and not namespace.server:
-        raise AuthError(f"{idle[0]} applies to the certificate of --server: add --server or omit this flag")
+    given_flags = [flag for flag, given in tls_flags.items() if given]
+    if given_flags and not namespace.server:
+        raise AuthError(f"{given_flags[0]} applies to the certificate of --server: add --server or omit this flag")
     return await connect(namespace.kubeconfig or None, context=namespace.context or None)
 
 
 def way_of(namespace: argparse.Namespace, connection: Connection) -> AbstractAsyncContextManager[Requests]:
-    """The way to whom the flags name. Entering it raises ReachError."""
+    """Return a context manager that connects to the scheduler that the flags select. Entering may raise ReachError."""
     from scheduler.remote.direct import at_address
     from scheduler.remote.leader import Place, through_api_server
 
@@ -79,7 +79,7 @@ def way_of(namespace: argparse.Namespace, connection: Connection) -> AbstractAsy
 
 @asynccontextmanager
 async def asking(namespace: argparse.Namespace, connection: Connection) -> AsyncIterator[DecisionsClient]:
-    """Whom the flags name. Raises ReachError."""
+    """Yield a client for the scheduler that the flags select. Raises ReachError."""
     from scheduler.remote.api_client import DecisionsClient
 
     async with way_of(namespace, connection) as requests:

@@ -41,8 +41,8 @@ Exit codes: 0 done (also by Ctrl-C), 1 failed, no decision seen or below --fail-
 documentation: docs/shadow.md
 """
 
-_SHOWN: Final = 10
-_DEFAULT: Final = "default-scheduler"
+_MAX_DIFFERENCES: Final = 10
+_DEFAULT_SCHEDULER: Final = "default-scheduler"
 
 
 def add_parser(subparsers: SubParsers) -> None:
@@ -59,7 +59,7 @@ def add_parser(subparsers: SubParsers) -> None:
         action="append",
         default=[],
         metavar="NAME",
-        help=f"scheduler to observe (may be repeated; default: the profiles of --config, or {_DEFAULT})",
+        help=f"scheduler to observe (may be repeated; default: the profiles of --config, or {_DEFAULT_SCHEDULER})",
     )
     parser.add_argument("--config", default="", metavar="FILE", help="the observed scheduler's configuration")
     parser.add_argument(
@@ -95,7 +95,7 @@ def add_parser(subparsers: SubParsers) -> None:
 
 
 def main(namespace: argparse.Namespace) -> int:
-    """Observe until enough was seen; the exit code."""
+    """Observe until a limit is reached or the user stops it, print the report, and return the exit status."""
     from scheduler.assembly.errors import SettingsError, StartError
     from scheduler.cli import logs
     from scheduler.client.supervise import TaskDiedError
@@ -125,12 +125,12 @@ def _exit_code(report: Report, fail_below: float | None) -> int:
         return complain(f"no decision of {names} was compared: check --scheduler-name, or observe longer", code=FAILED)
     percent = 100 * report.outcomes[Outcome.AGREED] / report.observed
     if fail_below is not None and percent < fail_below:
-        return complain(f"{percent:.2f}% agree, less than {fail_below:g} %", code=FAILED)
+        return complain(f"{percent:.2f}% agree exactly, less than --fail-below {fail_below:g}", code=FAILED)
     return OK
 
 
 def _settings(namespace: argparse.Namespace) -> Settings:
-    """What to observe by, read and checked. Raises SettingsError, ValueError (of many kinds) and OSError."""
+    """Read and validate the settings. Raises SettingsError, OSError, or ValueError and its subclasses."""
     from msgspec.structs import replace
 
     from scheduler.assembly.settings import read_settings
@@ -139,7 +139,11 @@ def _settings(namespace: argparse.Namespace) -> Settings:
     names = list(dict.fromkeys(namespace.scheduler_name))
 
     def observed(config: KubeSchedulerConfiguration) -> KubeSchedulerConfiguration:
-        config = observed_config(config, names) if namespace.config else default_profiles(config, names or [_DEFAULT])
+        config = (
+            observed_config(config, names)
+            if namespace.config
+            else default_profiles(config, names or [_DEFAULT_SCHEDULER])
+        )
         if not namespace.kubeconfig:
             return config
         return replace(config, client_connection=replace(config.client_connection, kubeconfig=namespace.kubeconfig))
@@ -173,7 +177,7 @@ async def _observe(namespace: argparse.Namespace, settings: Settings) -> Report:
         def show(tally: Tally, waiting: int) -> None:
             report = tally.report()
             counts = ", ".join(f"{count} {outcome}" for outcome, count in report.outcomes.items() if count)
-            status.update(f"{report.observed} decisions ({counts or 'none yet'}), {waiting} pods waiting; Ctrl-C ends")
+            status.update(f"{report.observed} decisions ({counts or 'none yet'}), {waiting} pods waiting; Ctrl-C stops")
 
         return await run(ShadowService(settings, on_progress=show, **arguments))
 
@@ -192,7 +196,7 @@ def _print(output: str, report: Report) -> None:
         from scheduler.explain.text.grid import show
         from scheduler.shadow.text import report_parts
 
-        show(sys.stdout, report_parts(report, limit=_SHOWN))
+        show(sys.stdout, report_parts(report, limit=_MAX_DIFFERENCES))
         return
     encoded = msgspec.json.encode(report)
     if output == "json":

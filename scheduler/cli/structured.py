@@ -14,21 +14,21 @@ _LOADER: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 _DUMPER: Any = getattr(yaml, "CSafeDumper", yaml.SafeDumper)
 
 
-class _Dumper(_DUMPER):  # type: ignore[misc]  # the quick dumper where PyYAML has it
-    """Writes equal values out each time, without anchors."""
+class _Dumper(_DUMPER):  # type: ignore[misc]  # libyaml's faster dumper, if PyYAML has it
+    """A YAML dumper that repeats equal values instead of using anchors."""
 
     def ignore_aliases(self, _data: Any) -> bool:
-        """Never refer back."""
+        """Disable aliases for every value."""
         return True
 
 
 def as_json(value: Any) -> str:
-    """A struct, or plain values, as JSON with a newline at the end."""
+    """Return a struct or plain value as indented JSON with a trailing newline."""
     return printable_json(msgspec.json.format(msgspec.json.encode(value), indent=2).decode() + "\n")
 
 
 def as_yaml(value: Any) -> str:
-    """The same as YAML."""
+    """Return a struct or plain value as YAML."""
     plain = msgspec.to_builtins(value)
     text: str = yaml.dump(plain, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=2**20)
     return printable_yaml(text)

@@ -37,7 +37,7 @@ def main(namespace: argparse.Namespace) -> int:
         "berth": __version__,
         "kubernetes": KUBERNETES_VERSION,
         "python": platform.python_version(),
-        "compiled": find_spec("scheduler.kernels._compiled") is not None,  # found, not loaded: that takes its time
+        "compiled": find_spec("scheduler.kernels._compiled") is not None,  # importing it would be slow
     }
     if namespace.output == "json":
         print(json.dumps(facts))
