@@ -1,4 +1,4 @@
-"""Running `berth simulate` on files of a directory, and small clusters for it."""
+"""Helpers that run `berth simulate` on files in a directory, and small clusters to run it on."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ profiles: [{schedulerName: other}]
 
 
 class Run:
-    """Runs the command on files of a directory, and keeps what it printed."""
+    """Runs the command on files in a directory, and captures its output."""
 
     def __init__(self, directory: Path, capsys: pytest.CaptureFixture[str]) -> None:
         self.directory = directory
@@ -28,19 +28,19 @@ class Run:
         self.out = self.err = ""
 
     def write(self, name: str, text: str) -> str:
-        """A file with this text; its path."""
+        """Write a file with this text and return its path."""
         path = self.directory / name
         path.write_text(text)
         return str(path)
 
     def __call__(self, *arguments: str) -> int:
-        """The exit status."""
+        """Run the command and return its exit status."""
         status = main(["simulate", *arguments])
         self.out, self.err = self._capsys.readouterr()
         return status
 
     def decisions(self, *arguments: str) -> list[dict[str, Any]]:
-        """The decisions, from JSON."""
+        """Run the command and return the decisions from its JSON output."""
         assert self(*arguments, "-o", "json") == 0
         found: list[dict[str, Any]] = json.loads(self.out)["decisions"]
         return found

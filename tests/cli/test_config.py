@@ -24,7 +24,7 @@ def file(tmp_path):
     return path
 
 
-def test_without_a_file_it_is_the_configuration_that_berth_runs_with(capsys):
+def test_prints_the_default_configuration_without_a_file(capsys):
     assert main(["config"]) == 0
     config = yaml.safe_load(capsys.readouterr().out)
     assert [profile["schedulerName"] for profile in config["profiles"]] == ["berth"]
@@ -32,14 +32,14 @@ def test_without_a_file_it_is_the_configuration_that_berth_runs_with(capsys):
 
 
 @pytest.mark.parametrize(("output", "read"), [("yaml", yaml.safe_load), ("json", json.loads)])
-def test_a_file_is_shown_with_its_defaults(file, output, read, capsys):
+def test_prints_a_file_with_defaults_applied(file, output, read, capsys):
     assert main(["config", "--config", str(file), "-o", output]) == 0
     config = read(capsys.readouterr().out)
     assert config["profiles"][0]["schedulerName"] == "mine"
     assert config["podMaxBackoffSeconds"] == 10
 
 
-def test_a_bad_field_is_named_with_its_file(file, capsys):
+def test_an_unknown_field_error_names_the_field_and_file(file, capsys):
     file.write_text(FILE + "  plugin: []\n")
     assert main(["config", "--config", str(file)]) == 2
     told = capsys.readouterr()
@@ -48,7 +48,7 @@ def test_a_bad_field_is_named_with_its_file(file, capsys):
     assert len(told.err.splitlines()) == 1
 
 
-def test_what_only_a_plugin_can_tell_is_told_too(file, capsys):
+def test_reports_errors_found_while_building_plugins(file, capsys):
     file.write_text(FILE.replace("profiles:", "extenders: [{urlPrefix: x, tlsConfig: {caFile: /no}}]\nprofiles:"))
     assert main(["config", "--config", str(file)]) == 2
     assert "extenders" in capsys.readouterr().err
@@ -65,6 +65,6 @@ def test_features_lists_the_gates(capsys):
     assert "SchedulerAsyncAPICalls=true (BETA - default=false)" in lines
 
 
-def test_a_gate_on_its_way_out_is_warned_of(capsys):
+def test_warns_about_setting_a_ga_feature_gate(capsys):
     assert main(["config", "features", "--feature-gates", "DRAAdminAccess=true"]) == 0
     assert capsys.readouterr().err.startswith("berth: warning: setting GA feature gate")

@@ -1,4 +1,4 @@
-"""What a command says when it can't do what was asked for."""
+"""Error messages, warnings and exit codes."""
 
 from __future__ import annotations
 
@@ -19,15 +19,15 @@ from scheduler.cli.errors import BAD_INPUT, FAILED, complain, warn
         (KeyError(), ["berth: error: KeyError"]),
     ],
 )
-def test_a_problem_is_told_line_by_line(problem, lines, capsys):
+def test_prefixes_each_line_of_an_error(problem, lines, capsys):
     assert complain(problem) == BAD_INPUT
     assert capsys.readouterr().err.splitlines() == lines
 
 
-def test_a_failure_has_a_code_of_its_own():
+def test_failure_and_bad_input_have_different_exit_codes():
     assert (complain("no", code=FAILED), BAD_INPUT) == (1, 2)
 
 
-def test_a_warning_is_told(capsys):
+def test_prints_a_warning_to_stderr(capsys):
     warn("mind the gap")
     assert capsys.readouterr().err == "berth: warning: mind the gap\n"

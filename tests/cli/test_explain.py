@@ -16,7 +16,7 @@ from tests.fakes.decisions import BIG, WEB, FakeDecisions
 
 
 class FakeScheduler(DecisionsClient):
-    """Answers without a network; `asked` are the names of what it was asked for."""
+    """A scheduler client without a network. `asked` lists the methods that were called."""
 
     def __init__(self):
         self.decisions_known = FakeDecisions()
@@ -58,7 +58,7 @@ class FakeScheduler(DecisionsClient):
 
 @pytest.fixture
 def scheduler(monkeypatch):
-    """A scheduler that is reached, however it is looked for; the kubeconfig's namespace is shop."""
+    """A fake scheduler that every lookup finds. The kubeconfig's namespace is shop."""
     fake = FakeScheduler()
 
     class Way:
@@ -76,7 +76,7 @@ def scheduler(monkeypatch):
     return fake
 
 
-def test_a_placed_pod_is_explained_by_its_record_alone(scheduler, capsys):
+def test_explains_a_placed_pod_from_its_record_only(scheduler, capsys):
     assert main(["explain", "pod", "web-1", "--node", "c"]) == 0
     out = capsys.readouterr().out
     assert out.startswith("shop/web-1 is on a: 187 points, 57 more than b")
@@ -84,7 +84,7 @@ def test_a_placed_pod_is_explained_by_its_record_alone(scheduler, capsys):
     assert scheduler.asked == ["pod", "comparison", "comparison"]
 
 
-def test_for_a_pending_pod_what_was_recorded_and_what_is_so_now_are_both_told(scheduler, capsys):
+def test_shows_the_record_and_a_fresh_evaluation_of_a_pending_pod(scheduler, capsys):
     assert main(["explain", "pod", "shop/big", "-n", "elsewhere"]) == 0
     out = capsys.readouterr().out
     assert out.index("Attempt 3") < out.index("Fresh evaluation") < out.index("no node has 8 CPUs")
@@ -92,7 +92,7 @@ def test_for_a_pending_pod_what_was_recorded_and_what_is_so_now_are_both_told(sc
 
 
 @pytest.mark.parametrize("form", ["json", "yaml"])
-def test_what_preemption_would_come_to_is_told_to_programs_as_well(scheduler, capsys, form):
+def test_structured_output_includes_preemption(scheduler, capsys, form):
     assert main(["explain", "pod", "big", "-o", form]) == 0
     read = json.loads if form == "json" else yaml.safe_load
     told = read(capsys.readouterr().out)["evaluation"]["preemption"]
@@ -107,7 +107,7 @@ def test_what_preemption_would_come_to_is_told_to_programs_as_well(scheduler, ca
         ("--fresh", ["pod", "evaluation"], "Fresh evaluation", "Attempt 3"),
     ],
 )
-def test_one_of_both_can_be_picked(scheduler, capsys, flag, asked, shown, hidden):
+def test_recorded_and_fresh_flags_select_one_section(scheduler, capsys, flag, asked, shown, hidden):
     assert main(["explain", "pod", "big", flag]) == 0
     out = capsys.readouterr().out
     assert (scheduler.asked, shown in out, hidden in out) == (asked, True, False)
@@ -119,13 +119,13 @@ def test_a_placed_pod_without_a_record_is_evaluated(scheduler):
     assert scheduler.asked == ["pod", "evaluation"]
 
 
-def test_an_attempt_on_record_can_be_named(scheduler, capsys):
+def test_attempt_flag_selects_a_recorded_attempt(scheduler, capsys):
     assert main(["explain", "pod", "big", "--attempt", "7"]) == 0
     assert "187 points" in capsys.readouterr().out
     assert scheduler.asked == ["pod", "decision", "comparison"]
 
 
-def test_json_and_yaml_have_everything(scheduler, capsys):
+def test_json_and_yaml_contain_the_full_explanation(scheduler, capsys):
     assert main(["explain", "pod", "web-1", "-o", "json"]) == 0
     value = json.loads(capsys.readouterr().out)
     assert (value["kind"], value["pod"]["node"], value["decision"]["feasible"]["totals"]) == (
@@ -137,7 +137,7 @@ def test_json_and_yaml_have_everything(scheduler, capsys):
     assert yaml.safe_load(capsys.readouterr().out) == value
 
 
-def test_a_node_and_its_pods(scheduler, capsys):
+def test_explains_a_node_and_its_pods(scheduler, capsys):
     assert main(["explain", "node", "a"]) == 0
     assert "1 pod\n  shop/web-1\n" in capsys.readouterr().out
     assert main(["explain", "node", "a", "-o", "json"]) == 0
@@ -145,7 +145,7 @@ def test_a_node_and_its_pods(scheduler, capsys):
     assert main(["explain", "node", "zzz"]) == 1
 
 
-def test_a_pod_that_nobody_knows(scheduler, capsys):
+def test_reports_an_unknown_pod(scheduler, capsys):
     assert main(["explain", "pod", "gone"]) == 1
     assert "the scheduler knows no pod shop/gone: set its namespace with -n NAMESPACE" in capsys.readouterr().err
 
@@ -157,7 +157,7 @@ def test_a_pod_that_nobody_knows(scheduler, capsys):
         (["pod", "a", "--attempt", "3", "--fresh"], "--attempt selects a recorded attempt"),
     ],
 )
-def test_flags_that_make_no_sense_together(capsys, arguments, problem):
+def test_rejects_conflicting_flags(capsys, arguments, problem):
     assert main(["explain", *arguments]) == 2
     assert problem in capsys.readouterr().err
 
@@ -182,7 +182,7 @@ class TestWithoutAScheduler:
         monkeypatch.setattr("scheduler.simulate.inputs.live.read_cluster", read)
         monkeypatch.setattr(remote, "asking", lambda namespace, connection: Nobody())
 
-    def test_the_decision_is_taken_here_and_that_is_said(self, capsys):
+    def test_falls_back_to_local_evaluation_with_a_notice(self, capsys):
         assert main(["explain", "pod", "big"]) == 0
         shown = capsys.readouterr()
         assert "no Berth in namespace kube-system\nEvaluating locally instead" in shown.err
@@ -192,19 +192,19 @@ class TestWithoutAScheduler:
         assert "one more node like a but with 9 CPU" in shown.out
         assert "In the queue" not in shown.out
 
-    def test_that_can_be_asked_for(self, capsys):
+    def test_from_cluster_evaluates_locally_without_a_notice(self, capsys):
         assert main(["explain", "pod", "big", "--from-cluster", "-o", "json"]) == 0
         shown = capsys.readouterr()
         assert json.loads(shown.out)["source"] == "simulated"
         assert "no Berth" not in shown.err
 
     @pytest.mark.parametrize("flags", [["--recorded"], ["--attempt", "7"]])
-    def test_a_record_can_only_be_had_of_a_scheduler(self, capsys, flags):
+    def test_recorded_attempts_require_a_scheduler(self, capsys, flags):
         assert main(["explain", "pod", "big", *flags]) == 1
         assert "no Berth in namespace kube-system" in capsys.readouterr().err
 
 
-def test_a_kubeconfig_that_is_not_there_is_named(capsys, tmp_path):
+def test_reports_a_missing_kubeconfig(capsys, tmp_path):
     assert main(["explain", "pod", "big", "--kubeconfig", str(tmp_path / "none")]) == 2
     assert str(tmp_path / "none") in capsys.readouterr().err
 

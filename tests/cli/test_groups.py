@@ -9,7 +9,7 @@ from tests.cli.test_explain import scheduler  # noqa: F401 (a fixture)
 from tests.fakes.groups import FakeGroups, write_manifests
 
 
-def test_a_group_of_a_running_scheduler(scheduler, capsys):  # noqa: F811
+def test_explains_a_group_from_a_running_scheduler(scheduler, capsys):  # noqa: F811
     scheduler.pod_group = FakeGroups().pod_group
     assert main(["explain", "podgroup", "train", "-n", "ml"]) == 0
     assert capsys.readouterr().out.startswith("ml/train cannot start")
@@ -36,7 +36,7 @@ def test_a_group_in_files_follows_the_given_conf(tmp_path, capsys):
         (["pg", "g", "-f", "x", "--volcano-conf", "missing.conf"], "missing.conf"),
     ],
 )
-def test_invalid_flags(arguments, problem, capsys):
+def test_rejects_invalid_flags(arguments, problem, capsys):
     assert main(["explain", *arguments]) == 2
     assert problem in capsys.readouterr().err
 

@@ -7,12 +7,12 @@ import pytest
 from scheduler.cli.main import main
 
 
-def test_alone_it_shows_all_commands(capsys):
+def test_lists_all_commands_without_a_topic(capsys):
     assert main(["help"]) == 0
     assert "commands:" in capsys.readouterr().out
 
 
-def test_with_a_command_it_shows_its_flags(capsys):
+def test_shows_the_flags_of_a_command(capsys):
     with pytest.raises(SystemExit) as ended:
         main(["help", "config"])
     assert ended.value.code == 0

@@ -29,26 +29,26 @@ def failure():
     ("level", "letter"),
     [(logging.DEBUG, "I"), (logging.INFO, "I"), (logging.WARNING, "W"), (logging.ERROR, "E"), (logging.CRITICAL, "F")],
 )
-def test_text_is_klogs(level, letter):
+def test_text_format_matches_klog(level, letter):
     line = logs.KlogFormatter().format(record(level))
     assert re.fullmatch(letter + r"\d{4} \d\d:\d\d:\d\d\.250000    4711 file\.py:12\] bound a", line)
 
 
-def test_a_traceback_follows_on_lines_of_its_own():
+def test_a_traceback_follows_on_indented_lines():
     head, *trace = logs.KlogFormatter().format(record(error=failure())).splitlines()
     assert head.endswith("] bound a")
     assert trace[0].startswith("\tTraceback")
     assert trace[-1] == "\tValueError: broken"
 
 
-def test_json_is_one_object_a_line():
+def test_json_format_is_one_object_per_line():
     line = logs.JsonFormatter().format(record())
     expected = {"ts": 1800000000250.0, "caller": "file/file.py:12", "msg": "bound a", "v": 0}
     assert json.loads(line) == expected
     assert "\n" not in line
 
 
-def test_json_of_an_error_has_its_level_and_stack():
+def test_json_errors_include_the_level_and_stacktrace():
     entry = json.loads(logs.JsonFormatter().format(record(logging.ERROR, error=failure())))
     assert entry["level"] == "error"
     assert entry["stacktrace"].endswith("ValueError: broken")
@@ -60,7 +60,7 @@ def test_verbosity_lowers_the_level(verbosity, level):
 
 
 @pytest.mark.parametrize(("level", "verbosity"), [(20, 0), (18, 2), (10, 4), (40, 0)])
-def test_a_level_has_a_verbosity(level, verbosity):
+def test_maps_a_level_to_its_verbosity(level, verbosity):
     assert logs.verbosity(level) == verbosity
 
 
@@ -75,7 +75,7 @@ def restored():
 
 @pytest.mark.usefixtures("restored")
 @pytest.mark.parametrize(("verbosity", "heard"), [(2, False), (6, True)])
-def test_libraries_are_heard_from_six_on(verbosity, heard, capsys):
+def test_library_logs_appear_from_verbosity_six(verbosity, heard, capsys):
     logs.set_up(style="json", verbosity=verbosity)
     logging.getLogger("aiohttp").info("chatter")
     logging.getLogger("scheduler.cycle").info("bound")

@@ -18,7 +18,7 @@ from tests.fakes.decisions import FakeDecisions
 
 
 class Requests:
-    """Answers for the overview, and counts the ways that were made to it."""
+    """Answers overview requests, and counts the connections made to it."""
 
     def __init__(self):
         self.ways = 0
@@ -40,7 +40,7 @@ class Requests:
 
 @pytest.fixture
 def requests(monkeypatch):
-    """A scheduler that is reached, however it is looked for."""
+    """A fake scheduler that every lookup finds."""
     made = Requests()
 
     async def connection_of(namespace):
@@ -53,7 +53,7 @@ def requests(monkeypatch):
 
 @asynccontextmanager
 async def served(capsys, *flags):
-    """The command at work; the address that it printed."""
+    """Run the command, and yield the URL that it printed."""
     task = asyncio.create_task(page._serve(build_parser().parse_args(["page", *flags])))
     out = ""
     while not out and not task.done():
@@ -72,7 +72,7 @@ async def fetched(address):
         return answer.status, await answer.text()
 
 
-async def test_the_page_and_its_data_are_at_the_printed_address(requests, capsys):
+async def test_serves_the_ui_and_its_data_at_the_printed_url(requests, capsys):
     async with served(capsys, "--no-browser") as address:
         assert (await fetched(address))[1].startswith("<!doctype html>")
         status, body = await fetched(address.removesuffix("page") + "explain/v1/overview")
@@ -81,7 +81,7 @@ async def test_the_page_and_its_data_are_at_the_printed_address(requests, capsys
     assert requests.open == 0
 
 
-async def test_a_browser_is_told_an_address_that_works_once(requests, capsys, monkeypatch):
+async def test_opens_the_browser_with_a_single_use_url(requests, capsys, monkeypatch):
     opened = asyncio.Queue()
     loop = asyncio.get_running_loop()
 
@@ -98,7 +98,7 @@ async def test_a_browser_is_told_an_address_that_works_once(requests, capsys, mo
         assert (await fetched(once))[0] == 404
 
 
-async def test_without_a_screen_no_browser_is_started(requests, capsys, monkeypatch):
+async def test_starts_no_browser_without_a_display(requests, capsys, monkeypatch):
     def opener(address):
         raise AssertionError("a browser was started")
 
@@ -110,7 +110,7 @@ async def test_without_a_screen_no_browser_is_started(requests, capsys, monkeypa
         assert (await fetched(address))[0] == 200
 
 
-def test_a_refusal_is_told_before_anything_is_served(requests, capsys):
+def test_reports_denied_access_before_serving(requests, capsys):
     requests.status = 403
     assert main(["page", "--no-browser"]) == 1
     out, err = capsys.readouterr()
@@ -119,7 +119,7 @@ def test_a_refusal_is_told_before_anything_is_served(requests, capsys):
     assert requests.open == 0
 
 
-def test_a_scheduler_that_cant_be_reached(requests, capsys, monkeypatch):
+def test_reports_an_unreachable_scheduler(requests, capsys, monkeypatch):
     @asynccontextmanager
     async def broken():
         raise ReachError("no Berth in namespace kube-system")
@@ -130,7 +130,7 @@ def test_a_scheduler_that_cant_be_reached(requests, capsys, monkeypatch):
     assert "no Berth in namespace kube-system" in capsys.readouterr().err
 
 
-def test_credentials_that_cant_be_had(capsys, monkeypatch):
+def test_reports_missing_credentials(capsys, monkeypatch):
     async def connection_of(namespace):
         raise AuthError("there is no kubeconfig")
 
@@ -139,7 +139,7 @@ def test_credentials_that_cant_be_had(capsys, monkeypatch):
     assert "there is no kubeconfig" in capsys.readouterr().err
 
 
-def test_a_port_that_is_none(capsys):
+def test_rejects_an_invalid_port(capsys):
     with pytest.raises(SystemExit) as ended:
         main(["page", "--port", "70000"])
     assert ended.value.code == 2

@@ -10,7 +10,7 @@ from scheduler.cli.main import main
 from scheduler.cli.parsers import add_command, port, whole
 
 
-def test_texts_keep_their_lines_and_flags_are_not_abbreviated(capsys):
+def test_keeps_line_breaks_and_rejects_abbreviated_flags(capsys):
     root = argparse.ArgumentParser(prog="berth")
     parser = add_command(root.add_subparsers(), "x", help="do x", description="first\nsecond", epilog="third\nfourth")
     parser.add_argument("--colour")
@@ -22,29 +22,29 @@ def test_texts_keep_their_lines_and_flags_are_not_abbreviated(capsys):
 
 
 @pytest.mark.parametrize("text", ["0", "1", "70000", "007"])
-def test_a_whole_number_is_written_in_digits(text):
+def test_whole_accepts_digits(text):
     assert whole(least=0)(text) == int(text)
 
 
 @pytest.mark.parametrize("text", ["", " 3", "-1", "+1", "1_000", "1e3", "1.0", "٣", "²", "x"])
-def test_nothing_else_is_one(text):
+def test_whole_rejects_other_text(text):
     with pytest.raises(argparse.ArgumentTypeError, match="is not a number from 0 up"):
         whole(least=0)(text)
 
 
-def test_there_is_a_least_number():
+def test_whole_enforces_the_minimum():
     assert whole(least=1)("1") == 1
     with pytest.raises(argparse.ArgumentTypeError, match="'0' is not a number from 1 up"):
         whole(least=1)("0")
 
 
 @pytest.mark.parametrize("text", ["0", "1", "65535"])
-def test_a_port_is_a_number_of_16_bits(text):
+def test_port_accepts_16_bit_numbers(text):
     assert port(text) == int(text)
 
 
 @pytest.mark.parametrize("text", ["", "-1", "65536", "https"])
-def test_no_other_port_is_tried(text):
+def test_port_rejects_other_text(text):
     with pytest.raises(argparse.ArgumentTypeError, match="is not a port from 1 to 65535"):
         port(text)
 
@@ -60,7 +60,7 @@ def test_no_other_port_is_tried(text):
         (["pending", "--scheduler-port=x"], "--scheduler-port: 'x' is not a port"),
     ],
 )
-def test_commands_say_which_flag_wants_what(command, said, capsys):
+def test_errors_name_the_flag_and_the_expected_value(command, said, capsys):
     with pytest.raises(SystemExit) as ended:
         main(command)
     assert ended.value.code == 2

@@ -12,7 +12,7 @@ from scheduler.remote.leader import ReachError
 from tests.cli.test_explain import FakeScheduler, scheduler  # noqa: F401 (a fixture)
 
 
-def test_the_waiting_pods_of_the_contexts_namespace(scheduler, capsys):  # noqa: F811
+def test_lists_pending_pods_in_the_context_namespace(scheduler, capsys):  # noqa: F811
     assert main(["pending"]) == 0
     out = capsys.readouterr().out
     assert "1 pod is waiting" in out
@@ -20,12 +20,12 @@ def test_the_waiting_pods_of_the_contexts_namespace(scheduler, capsys):  # noqa:
 
 
 @pytest.mark.parametrize(("flags", "total"), [(["-A"], 1), (["-n", "lab"], 0), (["-n", "shop"], 1)])
-def test_of_another_namespace_or_all(scheduler, capsys, flags, total):  # noqa: F811
+def test_lists_another_namespace_or_all_namespaces(scheduler, capsys, flags, total):  # noqa: F811
     assert main(["pending", *flags, "-o", "json"]) == 0
     assert json.loads(capsys.readouterr().out)["total"] == total
 
 
-def test_a_scheduler_that_refuses_is_quoted(scheduler, capsys, monkeypatch):  # noqa: F811
+def test_reports_denied_access(scheduler, capsys, monkeypatch):  # noqa: F811
     async def refuse(self, selector):
         raise ReachError("the scheduler denied access")
 
@@ -34,7 +34,7 @@ def test_a_scheduler_that_refuses_is_quoted(scheduler, capsys, monkeypatch):  # 
     assert capsys.readouterr().err == "berth: error: the scheduler denied access\n"
 
 
-def test_the_flags_lead_to_the_scheduler(monkeypatch):
+def test_connection_flags_locate_the_scheduler(monkeypatch):
     places = []
 
     class Way:

@@ -1,4 +1,4 @@
-"""The line that shows how far long work is."""
+"""The progress line."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ class Terminal(io.StringIO):
         return True
 
 
-def test_nothing_in_a_pipe(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_prints_nothing_to_a_pipe(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sys, "stderr", io.StringIO())
     with progress_line() as progress:
         progress("reading", 5_000, 50_000)
     assert sys.stderr.getvalue() == ""
 
 
-def test_long_work_on_a_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_shows_progress_of_long_work_on_a_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("TERM", "xterm")
     monkeypatch.setattr(sys, "stderr", Terminal())
     with progress_line() as progress:
@@ -36,7 +36,7 @@ def test_long_work_on_a_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
     assert "scheduling" in shown
 
 
-def test_short_work_is_not_worth_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_hides_progress_of_short_work(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("TERM", "xterm")
     monkeypatch.setattr(sys, "stderr", Terminal())
     with progress_line() as progress:

@@ -1,4 +1,4 @@
-"""The flags by which commands find a running scheduler, and the way that they mean."""
+"""The flags that locate a running scheduler, and the connections that they select."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def flags(*arguments: str) -> argparse.Namespace:
 
 @pytest.fixture
 def ways(monkeypatch: pytest.MonkeyPatch) -> list[Any]:
-    """The ways that were taken."""
+    """The connections that were opened."""
     taken: list[Any] = []
 
     def through(connection: Any, place: Place) -> Any:
@@ -55,12 +55,12 @@ async def scheduler() -> AsyncIterator[Any]:
     yield Requests()
 
 
-def test_without_flags_it_is_the_leader_where_the_chart_puts_it(ways: list[Any]) -> None:
+def test_defaults_to_the_lease_that_the_chart_creates(ways: list[Any]) -> None:
     way_of(flags(), CONNECTION)
     assert ways == [("API server", CONNECTION, Place(namespace="kube-system", lease="berth", port=0))]
 
 
-def test_flags_say_where_else_it_is(ways: list[Any]) -> None:
+def test_flags_override_the_namespace_lease_and_port(ways: list[Any]) -> None:
     way_of(flags("--scheduler-namespace", "sched", "--lease-name", "mine", "--scheduler-port", "10260"), CONNECTION)
     assert ways == [("API server", CONNECTION, Place(namespace="sched", lease="mine", port=10260))]
 
@@ -73,29 +73,29 @@ def test_flags_say_where_else_it_is(ways: list[Any]) -> None:
         (["--insecure-skip-tls-verify"], {"authority": "", "unverified": True}),
     ],
 )
-def test_an_address_is_asked_directly(ways: list[Any], more: list[str], tls: dict[str, Any]) -> None:
+def test_server_flag_connects_directly(ways: list[Any], more: list[str], tls: dict[str, Any]) -> None:
     way_of(flags("--server", "https://127.0.0.1:10259", *more), CONNECTION)
     assert ways == [("address", CONNECTION, "https://127.0.0.1:10259", tls)]
 
 
 @pytest.mark.parametrize("command", [["pending"], ["page"], ["explain", "pod", "web-1"]])
-def test_all_commands_that_ask_have_the_same_flags(command: list[str]) -> None:
+def test_all_remote_commands_share_the_connection_flags(command: list[str]) -> None:
     given = build_parser().parse_args([*command, "--context", "c", "--lease-name", "l", "--server", "https://x"])
     assert (given.context, given.lease_name, given.server) == ("c", "l", "https://x")
 
 
-async def test_whoever_is_found_is_asked(ways: list[Any]) -> None:
+async def test_yields_a_client_for_the_selected_scheduler(ways: list[Any]) -> None:
     async with asking(flags(), CONNECTION) as found:
         assert (await found.overview()).kubernetes_version == "v1.37.2"
     assert len(ways) == 1
 
 
-async def test_a_kubeconfig_that_is_not_there(tmp_path: Path) -> None:
+async def test_reports_a_missing_kubeconfig(tmp_path: Path) -> None:
     with pytest.raises(AuthError, match="nowhere"):
         await connection_of(flags("--kubeconfig", str(tmp_path / "nowhere")))
 
 
-async def test_a_context_that_the_kubeconfig_does_not_have(tmp_path: Path) -> None:
+async def test_reports_an_unknown_context(tmp_path: Path) -> None:
     path = tmp_path / "kubeconfig"
     path.write_text("apiVersion: v1\nkind: Config\nclusters: []\ncontexts: []\nusers: []\n")
     with pytest.raises(AuthError, match="elsewhere"):
@@ -103,6 +103,6 @@ async def test_a_context_that_the_kubeconfig_does_not_have(tmp_path: Path) -> No
 
 
 @pytest.mark.parametrize("given", [("--certificate-authority", "ca.crt"), ("--insecure-skip-tls-verify",)])
-async def test_flags_about_a_certificate_that_nobody_would_look_at_are_refused(given: tuple[str, ...]) -> None:
+async def test_rejects_tls_flags_without_a_server(given: tuple[str, ...]) -> None:
     with pytest.raises(AuthError, match=f"{given[0]} applies to the certificate of --server"):
         await connection_of(flags(*given))

@@ -1,4 +1,4 @@
-"""`berth shadow`'s command line; what it does is tested on a real cluster."""
+"""The command line of `berth shadow`. Its comparisons are tested on a real cluster."""
 
 from __future__ import annotations
 
@@ -21,14 +21,14 @@ from tests.shadow.test_report import observation
         (["-o", "yaml"], "argument -o/--output: invalid choice"),
     ],
 )
-def test_flags_that_make_no_sense(flags: list[str], said: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_rejects_invalid_flags(flags: list[str], said: str, capsys: pytest.CaptureFixture[str]) -> None:
     with pytest.raises(SystemExit) as ended:
         main(["shadow", *flags])
     assert ended.value.code == 2
     assert said in capsys.readouterr().err
 
 
-def test_a_profile_that_the_configuration_does_not_have(tmp_path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_reports_an_unknown_profile(tmp_path, capsys: pytest.CaptureFixture[str]) -> None:
     file = tmp_path / "config.yaml"
     file.write_text("apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n")
     assert main(["shadow", "--config", str(file), "--scheduler-name", "nobody"]) == 2
@@ -37,18 +37,18 @@ def test_a_profile_that_the_configuration_does_not_have(tmp_path, capsys: pytest
     )
 
 
-def test_a_port_that_there_is_not(capsys: pytest.CaptureFixture[str]) -> None:
+def test_rejects_a_port_out_of_range(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["shadow", "--secure-port", "99999"]) == 2
     assert "--secure-port 99999 must be between 0 and 65535" in capsys.readouterr().err
 
 
-def test_gates_are_warned_of_before_anything_is_read(capsys: pytest.CaptureFixture[str], tmp_path) -> None:
+def test_warns_about_feature_gates_before_connecting(capsys: pytest.CaptureFixture[str], tmp_path) -> None:
     assert main(["shadow", "--feature-gates=DRAAdminAccess=true", "--kubeconfig", str(tmp_path / "nowhere")]) == 2
     assert capsys.readouterr().err.startswith("berth: warning: setting GA feature gate.")
 
 
-def test_the_kubeconfig_counts_beside_a_configuration_too(tmp_path, capsys: pytest.CaptureFixture[str]) -> None:
-    """Whereas kube-scheduler's flag doesn't: what is observed need not be where the observer's configuration is."""
+def test_kubeconfig_flag_applies_together_with_a_config_file(tmp_path, capsys: pytest.CaptureFixture[str]) -> None:
+    """Unlike in kube-scheduler, the flag wins: the file's kubeconfig may exist only in the observed pod."""
     file = tmp_path / "config.yaml"
     file.write_text(
         "apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n"
@@ -58,21 +58,21 @@ def test_the_kubeconfig_counts_beside_a_configuration_too(tmp_path, capsys: pyte
     assert str(tmp_path / "nowhere") in capsys.readouterr().err
 
 
-def test_a_context_that_the_kubeconfig_does_not_have(tmp_path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_reports_an_unknown_context(tmp_path, capsys: pytest.CaptureFixture[str]) -> None:
     file = tmp_path / "kubeconfig"
     file.write_text("apiVersion: v1\nkind: Config\nclusters: []\ncontexts: []\nusers: []\n")
     assert main(["shadow", "--kubeconfig", str(file), "--context", "elsewhere"]) == 2
     assert "elsewhere" in capsys.readouterr().err
 
 
-def test_a_kubeconfig_that_is_not_there(tmp_path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_reports_a_missing_kubeconfig(tmp_path, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["shadow", "--kubeconfig", str(tmp_path / "nowhere")]) == 2
     assert "nowhere" in capsys.readouterr().err
 
 
 @pytest.fixture
 def tally(monkeypatch: pytest.MonkeyPatch) -> Tally:
-    """The observations that the command ends with, on a cluster with version skew."""
+    """The observations that the command will report, on a cluster with version skew."""
     counted = Tally(["other"])
 
     async def run(_service):
@@ -83,7 +83,7 @@ def tally(monkeypatch: pytest.MonkeyPatch) -> Tally:
 
 
 @pytest.mark.parametrize("flags", [[], ["--fail-below=0"], ["--fail-below=99", "-o", "json"]])
-def test_it_fails_if_no_decision_was_seen(tally: Tally, flags: list[str], capsys) -> None:
+def test_fails_if_no_decision_was_seen(tally: Tally, flags: list[str], capsys) -> None:
     assert main(["shadow", *flags]) == 1
     assert "no decision of other was compared" in capsys.readouterr().err
 

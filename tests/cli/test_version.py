@@ -29,7 +29,7 @@ def test_json(capsys):
     }
 
 
-def test_where_nothing_is_compiled_it_says_so(capsys, monkeypatch):
+def test_reports_that_kernels_are_not_compiled(capsys, monkeypatch):
     monkeypatch.setattr("scheduler.cli.version.find_spec", lambda name: None)
     assert main(["version"]) == 0
     assert capsys.readouterr().out.endswith(", kernels not compiled\n")

@@ -1,4 +1,4 @@
-"""A decision beside one that was taken elsewhere."""
+"""Comparing a decision with another scheduler's."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ ONLY_N1 = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": 
 def both(
     wanted: PodBuilder, *nodes: NodeBuilder, chosen: str, percentage: int = 100, refused_by: tuple[str, ...] = ()
 ) -> tuple[Agreement, Agreement]:
-    """What a decision says to a choice: from the decision itself, and from its record."""
+    """Compare a choice with the live decision and with its record, and return both results."""
     cluster = state(nodes)
     gates = FeatureGates()
     config = load_config({**HEADER, "profiles": [{"schedulerName": "s"}]}, source="", feature_gates=gates)
@@ -49,30 +49,30 @@ def both(
 
 
 def of(*args: Any, **more: Any) -> Agreement:
-    """The same, where decision and record agree, as they must."""
+    """Compare a choice with the decision, and assert that the live decision and its record give the same result."""
     at_once, recorded = both(*args, **more)
     assert at_once == recorded
     return at_once
 
 
-def test_a_node_among_the_best_is_the_same_decision() -> None:
+def test_agrees_if_the_chosen_node_is_among_the_best() -> None:
     found = of(pod("p"), node("n1"), node("n2"), SLOW, chosen="n2")
     assert (found.agrees, found.ties) == (True, 2)
     assert str(found) == "n2 as well"
 
 
-def test_no_node_for_either_is_the_same_decision() -> None:
+def test_agrees_if_neither_finds_a_node() -> None:
     assert of(pod("p").cpu("64"), node("n1"), chosen="").agrees
 
 
-def test_a_node_with_fewer_points_is_told_with_the_plugins_behind_the_difference() -> None:
+def test_a_lower_scoring_node_reports_the_responsible_plugins() -> None:
     found = of(pod("p"), node("n1"), SLOW, chosen="slow")
     assert (found.verdict, found.best, found.behind) == (Verdict.ELSEWHERE, ("n1",), ("TaintToleration",))
     assert (found.lead, found.points) == (300, {"TaintToleration": 300})
     assert str(found) == "n1 instead of slow, by 300 points: TaintToleration +300"
 
 
-def test_points_add_up_to_the_lead_also_where_some_speak_for_the_chosen_node() -> None:
+def test_points_add_up_to_the_lead_when_some_plugins_favor_the_chosen_node() -> None:
     tilted = pod("p").cpu("8").prefers_node(1, ONLY_N1)
     small = node("n1").capacity(cpu="16", memory="256Gi").taint("slow", effect="PreferNoSchedule")
     found = of(tilted, small, node("n2"), chosen="n1")
@@ -81,19 +81,19 @@ def test_points_add_up_to_the_lead_also_where_some_speak_for_the_chosen_node() -
     assert "NodeAffinity" not in found.behind
 
 
-def test_a_node_that_does_not_fit_is_told_with_the_reason() -> None:
+def test_an_infeasible_node_reports_the_rejection_reason() -> None:
     found = of(pod("p"), node("n1"), node("n2").taint("gpu"), chosen="n2")
     assert (found.verdict, found.behind) == (Verdict.REFUSED, ("TaintToleration",))
     assert found.reasons == ("node(s) had untolerated taint(s)",)
     assert str(found) == "n1 instead of n2, which TaintToleration rejects: node(s) had untolerated taint(s)"
 
 
-def test_a_node_that_a_prefilter_left_out_is_refused_by_it() -> None:
+def test_a_node_excluded_by_pre_filter_is_refused_by_that_plugin() -> None:
     found = of(pod("p").requires_node(ONLY_N1), node("n1"), node("n2"), chosen="n2")
     assert (found.verdict, found.behind) == (Verdict.REFUSED, ("NodeAffinity",))
 
 
-def test_a_node_that_was_not_looked_at_is_told_apart() -> None:
+def test_a_node_skipped_by_sampling_is_not_looked_at() -> None:
     nodes = [node(f"n{index:03}") for index in range(200)]
     found = of(pod("p"), *nodes, chosen="n199", percentage=50)
     assert (found.verdict, found.behind) == (Verdict.NOT_LOOKED_AT, ("percentageOfNodesToScore",))
@@ -101,18 +101,18 @@ def test_a_node_that_was_not_looked_at_is_told_apart() -> None:
     assert str(found).startswith("n000, n001, n002, n003, n004 or 95 more instead of n199")
 
 
-def test_a_node_that_is_not_there() -> None:
+def test_an_unknown_node_is_not_looked_at() -> None:
     at_once, _ = both(pod("p"), node("n1"), chosen="gone")
     assert (at_once.verdict, at_once.behind) == (Verdict.NOT_LOOKED_AT, ())
 
 
-def test_no_node_where_one_was_chosen() -> None:
+def test_unplaced_if_only_the_other_scheduler_found_a_node() -> None:
     found = of(pod("p").cpu("64"), node("n1"), chosen="n1")
     assert (found.verdict, found.behind) == (Verdict.UNPLACED, ("NodeResourcesFit",))
     assert str(found) == "no node instead of n1: 0/1 nodes are available: 1 Insufficient cpu."
 
 
-def test_a_node_where_none_was_chosen() -> None:
+def test_placed_if_only_the_other_scheduler_found_no_node() -> None:
     found = of(pod("p"), node("n1"), chosen="", refused_by=("NodePorts",))
     assert (found.verdict, found.best, found.behind) == (Verdict.PLACED, ("n1",), ("NodePorts",))
     assert str(found) == "n1 instead of no node, where NodePorts rejected nodes"

@@ -1,4 +1,4 @@
-"""Nodes, the pods on them, and the scheduler at a glance."""
+"""The views of nodes, their pods and the scheduler overview."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from tests.cycle.rig import PROFILE, Rig
 
 
 class TestNodes:
-    def test_they_are_listed_by_name_in_columns(self) -> None:
+    def test_lists_nodes_by_name_in_columns(self) -> None:
         cluster = state(
             [
                 node("b").capacity(cpu="2", memory="1Gi", pods="5").zone("z1").unschedulable(),
@@ -29,7 +29,7 @@ class TestNodes:
         assert set(view.resources) == set(view.allocatable) == set(view.requested)
         assert view.taints == ("gpu=yes:NoSchedule, slow:NoSchedule", "")
 
-    def test_a_node_has_its_pods_by_name(self) -> None:
+    def test_lists_the_pods_of_a_node_by_name(self) -> None:
         cluster = state([node("n")], [pod("q").on("n"), pod("p").on("n")])
         assert node_pods(cluster, "n") == NodePods(name="n", pods=("default/p", "default/q"))
         assert node_pods(cluster, "gone") is None

@@ -1,4 +1,4 @@
-"""What the winner has over the runner-up."""
+"""Comparing the chosen node with other nodes."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from scheduler.explain.views import Decision, Feasible, PluginDifference, Reject
 
 
 def record(**nodes: dict[str, int]) -> DecisionRecord:
-    """A decision with these parts of the nodes' totals."""
+    """Return a decision record with these per-plugin scores for each node."""
     return DecisionRecord(feasible={name: NodeScore(sum(parts.values()), parts) for name, parts in nodes.items()})
 
 
@@ -22,7 +22,7 @@ def test_the_chosen_node_is_first_among_equals() -> None:
     assert ranked(record(a={"X": 2}, b={"X": 2}, c={"X": 1}), chosen="b") == ["b", "a", "c"]
 
 
-def test_parts_are_the_plugins_that_differ_the_largest_first() -> None:
+def test_parts_list_the_differing_plugins_largest_first() -> None:
     found = compare(record(a={"X": 300, "Y": 10, "Z": 5, "Q": 7}, b={"X": 0, "Y": 40, "Z": 5, "Q": 8}))
     assert found == Comparison("a", "b", 269, (("X", 300), ("Y", -30), ("Q", -1)))
 
@@ -44,12 +44,12 @@ def test_there_is_nothing_to_compare_with_fewer_than_two_nodes(nodes: dict[str, 
         ),
     ],
 )
-def test_in_words(comparison: Comparison, text: str) -> None:
+def test_formats_a_comparison_as_a_sentence(comparison: Comparison, text: str) -> None:
     assert str(comparison) == text
 
 
 def decision(node: str = "n3", ties: tuple[str, ...] = ("n3",), **weighted: tuple[int, ...]) -> Decision:
-    """A decision among n3, n7 and n1 with what plugins add to the totals; n9 and n8 did not fit."""
+    """Return a decision with these weighted scores for n3, n7 and n1. n9 and n8 are infeasible."""
     columns = tuple(
         ScoreColumn(plugin=plugin, weight=1, raw=points, normalized=points, weighted=points)
         for plugin, points in weighted.items()
@@ -69,13 +69,13 @@ def decision(node: str = "n3", ties: tuple[str, ...] = ("n3",), **weighted: tupl
 class TestContrast:
     scored = decision(PodTopologySpread=(30, 10, 0), ImageLocality=(2, 10, 1), Same=(5, 5, 5))
 
-    def test_the_winner_with_the_runner_up_in_a_sentence(self) -> None:
+    def test_compares_the_winner_with_the_runner_up(self) -> None:
         found = contrast(self.scored)
         assert found is not None
         assert found.sentence == "n3 won by 12 points over n7: +20 PodTopologySpread, -8 ImageLocality"
         assert (found.node, found.other, found.lead) == ("n3", "n7", 12)
 
-    def test_each_difference_has_its_words(self) -> None:
+    def test_describes_the_cause_of_each_difference(self) -> None:
         found = contrast(self.scored, "n1", tell=lambda plugin, node, other, raw: f"{plugin} {node} {other} {raw}")
         assert found is not None
         assert found.parts == (
@@ -85,28 +85,28 @@ class TestContrast:
             PluginDifference(plugin="ImageLocality", points=1, raw=(2, 1), words="ImageLocality n3 n1 (2, 1)"),
         )
 
-    def test_nodes_that_tie(self) -> None:
+    def test_describes_a_tie(self) -> None:
         found = contrast(decision(ties=("n3", "n7"), X=(5, 5, 1)))
         assert found is not None
         assert found.sentence == "n3 and n7 tie, so the choice was random"
 
-    def test_a_node_that_did_not_win(self) -> None:
+    def test_describes_a_node_that_scored_lower(self) -> None:
         found = contrast(self.scored, "n3", node="n7")
         assert found is not None
         assert found.sentence == ("n7 is behind by 12 points against n3: -20 PodTopologySpread, +8 ImageLocality")
 
-    def test_a_node_that_was_turned_down(self) -> None:
+    def test_describes_a_rejected_node(self) -> None:
         found = contrast(self.scored, "n9")
         assert found is not None
         assert found.sentence == "n9 was rejected by NodeResourcesFit: Insufficient cpu"
         assert found.rejected == self.scored.rejected[0]
 
-    def test_a_node_that_was_left_out(self) -> None:
+    def test_describes_a_node_excluded_by_pre_filter(self) -> None:
         found = contrast(self.scored, "n8")
         assert found is not None
         assert found.sentence == "n8 was not evaluated, as NodeAffinity left it out: node(s) out"
 
-    def test_the_only_node_that_fits(self) -> None:
+    def test_describes_the_only_feasible_node(self) -> None:
         only = Decision(
             summary=Summary(id=1, time="", pod="default/p", result="Scheduled", node="a"),
             feasible=Feasible(names=("a",)),
@@ -115,6 +115,6 @@ class TestContrast:
         assert found is not None
         assert found.sentence == "a was the only node that fits"
 
-    def test_nothing_to_compare(self) -> None:
+    def test_returns_none_if_there_is_nothing_to_compare(self) -> None:
         assert contrast(self.scored, "unheard-of") is None
         assert contrast(Decision(summary=Summary(id=1, time="", pod="default/p", result="Unschedulable"))) is None

@@ -1,4 +1,4 @@
-"""What stands behind the points of two nodes, in words."""
+"""Descriptions of the score differences between two nodes."""
 
 from __future__ import annotations
 
@@ -25,16 +25,16 @@ from tests.explain.whynot.descriptions import (
         ("SomebodyElses", ""),
     ],
 )
-def test_what_the_plugin_gave(plugin: str, words: str) -> None:
+def test_describes_the_score_difference_of_a_plugin(plugin: str, words: str) -> None:
     waiting = pod("w").prefers_pods(10, pod_term(ZONE, {"app": "db"}))
     assert score_difference(Cluster([sized("a"), sized("b")]), waiting, plugin, (80, 20)) == words
 
 
-def test_nothing_is_told_of_nodes_that_are_gone() -> None:
+def test_describes_nothing_for_a_deleted_node() -> None:
     assert score_difference(Cluster([sized("a")]), pod("w"), "NodeAffinity", (1, 2)) == ""
 
 
-def test_a_plugin_can_note_what_impairs_equal_scores() -> None:
+def test_a_plugin_can_add_a_note_to_equal_scores() -> None:
     class Blind(ScoreExplainer):
         def describe_scores(self, pair: ScorePair) -> str:
             return ""

@@ -1,4 +1,4 @@
-"""What the scheduler would decide now, with nothing changed by asking."""
+"""Evaluating a pod without side effects."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 def evaluated(rig: Rig, wanted: PodBuilder) -> Decision:
-    """The decision on a pod of the default profile."""
+    """Return the decision for a pod of the default profile."""
     return Evaluator(rig.scheduler, rig.clock).evaluate(info(wanted.scheduler(PROFILE), rig.state)).decision
 
 
@@ -34,13 +34,13 @@ class TestDecision:
         for column in found.feasible.columns:
             assert column.weighted == tuple(score * column.weight for score in column.normalized)
 
-    def test_nodes_that_tie_are_named_and_none_is_drawn(self) -> None:
+    def test_lists_tied_nodes_without_choosing_one(self) -> None:
         rig = Rig()
         rig.put(node("n1").capacity(cpu="4"), node("n2").capacity(cpu="4"))
         found = evaluated(rig, pod("p").cpu("1"))
         assert (found.summary.node, found.ties) == ("", ("n1", "n2"))
 
-    def test_nodes_that_turn_the_pod_down_are_grouped_by_reason(self) -> None:
+    def test_groups_rejected_nodes_by_reason(self) -> None:
         rig = Rig()
         rig.put(
             *(node(f"n{number}").capacity(cpu="1") for number in range(3)), node("t").capacity(cpu="8").taint("gpu")
@@ -52,21 +52,21 @@ class TestDecision:
         ]
         assert found.summary.message.startswith("0/4 nodes are available: ")
 
-    def test_nodes_that_the_pod_does_not_name_are_left_out(self) -> None:
+    def test_marks_nodes_excluded_by_pre_filter(self) -> None:
         rig = Rig()
         rig.put(node("n1").capacity(cpu="1"), node("n2").capacity(cpu="1"))
         term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["n1"]}]}
         found = evaluated(rig, pod("p").cpu("2").requires_node(term))
         assert {group.nodes: group.left_out for group in found.rejected} == {("n1",): False, ("n2",): True}
 
-    def test_a_refusal_by_prefilter_leaves_no_node(self) -> None:
+    def test_a_pre_filter_rejection_evaluates_no_node(self) -> None:
         rig = Rig()
         rig.put(node("n1").capacity(cpu="1"))
         found = evaluated(rig, pod("p").volume("data", persistentVolumeClaim={"claimName": "gone"}))
         (group,) = found.rejected
         assert (group.nodes, found.summary.evaluated) == (("n1",), 0)
 
-    def test_without_nodes_there_is_a_message(self) -> None:
+    def test_reports_a_cluster_without_nodes(self) -> None:
         found = evaluated(Rig(), pod("p"))
         assert (found.summary.result, found.summary.message) == ("Unschedulable", "no nodes available to schedule pods")
 
@@ -76,7 +76,7 @@ class TestDecision:
         found = evaluated(rig, pod("p").cpu("1"))
         assert (found.summary.nodes, found.summary.evaluated, found.not_evaluated) == (200, 100, 100)
 
-    def test_a_pod_behind_a_gate_is_decided_on_as_if_there_were_none(self) -> None:
+    def test_evaluates_a_gated_pod_as_if_it_had_no_gate(self) -> None:
         gate = Gate("G")
         gate.answer = unresolvable("not yet")
         rig = Rig(gate)
@@ -86,8 +86,8 @@ class TestDecision:
         assert found.feasible.names == ("n1",)
 
 
-class TestWithoutConsequences:
-    async def test_a_placed_pod_is_decided_on_as_if_it_were_not_there(self) -> None:
+class TestNoSideEffects:
+    async def test_evaluates_a_placed_pod_as_if_it_were_removed(self) -> None:
         rig = Rig()
         rig.put(node("n1").capacity(cpu="1"), node("n2").capacity(cpu="1"), pod("p").cpu("1").on("n1"))
         placed = rig.state.pods.on_node("n1")[0]
@@ -95,8 +95,8 @@ class TestWithoutConsequences:
         assert found.ties == ("n1", "n2")
         assert [pod.name for pod in rig.state.pods.on_node("n1")] == ["p"]
 
-    async def test_the_scheduler_goes_on_as_if_nobody_had_asked(self) -> None:
-        """The search for nodes begins where it would have begun, and chance falls as it would have fallen."""
+    async def test_evaluation_does_not_change_later_decisions(self) -> None:
+        """The sampling start index and the random source are unchanged."""
         chosen = []
         for asks in (0, 3):
             rig = Rig(percentage=50)
@@ -109,14 +109,14 @@ class TestWithoutConsequences:
             chosen.append([rig.node_of(f"p{number}") for number in range(10)])
         assert chosen[0] == chosen[1]
 
-    def test_no_metric_counts_it(self) -> None:
+    def test_evaluation_does_not_change_metrics(self) -> None:
         rig = Rig()
         rig.put(node("n1"))
         before = rig.metrics.attempt_counts()
         evaluated(rig, pod("p"))
         assert rig.metrics.attempt_counts() == before
 
-    def test_what_changes_are_tried_with_can_be_asked_about(self) -> None:
+    def test_decide_sees_what_if_changes(self) -> None:
         rig = Rig()
         rig.put(node("n1").capacity(cpu="1"), pod("there").cpu("1").on("n1"))
         evaluator = Evaluator(rig.scheduler)
@@ -127,7 +127,7 @@ class TestWithoutConsequences:
             assert evaluator.decide(wanted)[1] is None
         assert evaluator.decide(wanted)[1] is not None
 
-    def test_chance_is_not_asked(self) -> None:
+    def test_evaluation_does_not_use_the_random_source(self) -> None:
         rig = Rig()
         rig.put(node("n1"), node("n2"))
         before = random.getstate()
@@ -141,14 +141,14 @@ class TestWhyNot:
         rig.put(node("n1").capacity(cpu="4").taint("gpu"))
         return rig
 
-    def test_what_would_help_a_pod_without_a_node(self) -> None:
+    def test_suggests_changes_for_an_unschedulable_pod(self) -> None:
         rig = self.rig()
         found = Evaluator(rig.scheduler, rig.clock).explain(info(pod("p").cpu("1").scheduler(PROFILE), rig.state))
         assert found.why_not is not None
         assert found.why_not.sentence == "p does not fit on the only node: n1 is tainted gpu:NoSchedule"
         assert [help_.kind for help_ in found.why_not.helps] == ["tolerate", "removeTaint"]
 
-    async def test_the_loop_goes_on_between_two_steps(self) -> None:
+    async def test_yields_to_the_event_loop_between_steps(self) -> None:
         rig, turns = self.rig(), 0
 
         async def counting() -> None:
@@ -164,7 +164,7 @@ class TestWhyNot:
         assert found.why_not is not None
         assert turns > 5
 
-    def test_nothing_is_asked_of_a_pod_that_fits_or_is_there(self) -> None:
+    def test_suggests_nothing_for_a_pod_that_fits_or_is_placed(self) -> None:
         rig = self.rig()
         rig.put(node("n2").capacity(cpu="4"))
         fits = info(pod("p").cpu("1").scheduler(PROFILE), rig.state)

@@ -1,4 +1,4 @@
-"""All that there is to say about a pod."""
+"""The combined explanation of a pod."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def test_a_placed_pod_is_explained_by_the_attempt_that_placed_it():
     assert "DefaultBinder" in shown
 
 
-def test_what_was_recorded_and_what_is_so_now_are_told_apart():
+def test_separates_the_recorded_attempt_from_the_fresh_evaluation():
     evaluation = Evaluation(time=NOW, decision=REFUSAL, why_not=WHY)
     lines = text(story(explain(BIG, time=NOW, decision=REFUSAL, evaluation=evaluation))).splitlines()
     assert lines[0].startswith("shop/big is pending and unschedulable")
@@ -34,7 +34,7 @@ def test_what_was_recorded_and_what_is_so_now_are_told_apart():
     assert lines[now + 1 : now + 3] == ["still no node, for the same reasons", "no node has 8 CPUs."]
 
 
-def test_whether_preemption_would_help_comes_after_what_would_help():
+def test_preemption_follows_the_suggestions():
     evaluation = Evaluation(time=NOW, decision=REFUSAL, why_not=WHY, preemption=PREEMPTION)
     shown = text(story(explain(BIG, time=NOW, decision=REFUSAL, evaluation=evaluation)))
     assert shown.index("None of the changes tried would help") < shown.index(
@@ -42,7 +42,7 @@ def test_whether_preemption_would_help_comes_after_what_would_help():
     )
 
 
-def test_a_change_since_the_attempt_is_said():
+def test_describes_a_change_since_the_attempt():
     def changed(before, after):
         evaluation = Evaluation(time=NOW, decision=after)
         return text(story(explain(BIG, time=NOW, decision=before, evaluation=evaluation)))
@@ -58,23 +58,23 @@ def test_a_change_since_the_attempt_is_said():
     assert "still no node, though the reasons have changed: 0/3: taint" in changed(REFUSAL, other)
 
 
-def test_a_simulated_evaluation_says_that_it_is_one():
+def test_labels_a_simulated_evaluation():
     evaluation = Evaluation(time=NOW, decision=REFUSAL, why_not=WHY)
     shown = text(story(explain(BIG, time=NOW, evaluation=evaluation, source=SIMULATED)))
     assert shown.startswith("Evaluated locally, from the objects you can read\nno node has 8 CPUs.")
     assert "pending" not in shown
 
 
-def test_a_record_that_is_not_whole_says_so():
+def test_labels_an_incomplete_record():
     partly = replace(DECISION, incomplete="the scores made room for newer ones")
     assert "incomplete record: the scores made room" in text(story(explain(WEB, time=NOW, decision=partly)))
 
 
-def test_a_pod_without_any_record():
+def test_reports_that_no_attempt_is_recorded():
     assert "no attempt is recorded" in text(story(explain(replace(BIG, latest=None), time=NOW)))
 
 
-def test_as_json_it_carries_its_version_and_the_comparisons():
+def test_json_includes_the_api_version_and_comparisons():
     value = msgspec.json.decode(msgspec.json.encode(explain(WEB, time=NOW, decision=DECISION, asked=("c", "zzz"))))
     assert (value["apiVersion"], value["kind"], value["source"]) == (
         "explain.berth.dev/v1",

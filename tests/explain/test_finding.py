@@ -1,4 +1,4 @@
-"""Pods and nodes by a part of their names."""
+"""Searching pods and nodes by name."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.cycle.rig import Rig
 
 @pytest.fixture
 def rig() -> Rig:
-    """Pods that run, on a node that is there and on one that is not, and pods that wait."""
+    """Pending pods, and running pods on an existing node and on a deleted one."""
     made = Rig()
     made.put(
         node("web-node"),
@@ -30,7 +30,7 @@ def names(found: Found) -> list[str]:
     return [one.pod for one in found.pods]
 
 
-def test_running_and_waiting_pods_are_found_and_say_where_they_are(rig: Rig) -> None:
+def test_finds_running_and_pending_pods_with_their_state(rig: Rig) -> None:
     assert find(rig.scheduler, "web-", 9).pods == (
         FoundPod(pod="shop/web-1", state="Scheduled", node="web-node"),
         FoundPod(pod="lab/web-2", state="Pending"),
@@ -38,20 +38,20 @@ def test_running_and_waiting_pods_are_found_and_say_where_they_are(rig: Rig) -> 
     assert find(rig.scheduler, "old", 9).pods == (FoundPod(pod="lab/old-web", state="Scheduled", node="gone"),)
 
 
-async def test_a_pod_on_its_way_to_a_node_is_found_once(rig: Rig) -> None:
+async def test_finds_an_assumed_pod_once(rig: Rig) -> None:
     assert rig.scheduler.schedule_next()
     [found] = find(rig.scheduler, "web-2", 9).pods
     assert (found.state, found.node) == ("Pending", "db-node")
     await rig.scheduler.settle()
 
 
-def test_names_that_begin_with_it_come_first_and_all_are_sorted(rig: Rig) -> None:
+def test_sorts_prefix_matches_first_and_then_by_name(rig: Rig) -> None:
     assert names(find(rig.scheduler, "web", 9)) == ["shop/web", "shop/web-1", "lab/web-2", "lab/old-web"]
     assert find(rig.scheduler, "node", 9).nodes == ("db-node", "web-node")
     assert find(rig.scheduler, "web", 9).nodes == ("web-node",)
 
 
-def test_there_are_as_many_as_asked_for_and_it_is_said_how_many_there_are(rig: Rig) -> None:
+def test_limits_the_results_and_counts_all_matches(rig: Rig) -> None:
     found = find(rig.scheduler, "web", 2)
     assert (names(found), found.pod_count, found.node_count) == (["shop/web", "shop/web-1"], 4, 1)
     assert find(rig.scheduler, "nothing", 2) == Found()
@@ -70,5 +70,5 @@ def test_there_are_as_many_as_asked_for_and_it_is_said_how_many_there_are(rig: R
         ("<img src=x>", []),
     ],
 )
-def test_a_slash_stands_between_namespace_and_name(rig: Rig, text: str, expected: list[str]) -> None:
+def test_a_slash_separates_namespace_and_name(rig: Rig, text: str, expected: list[str]) -> None:
     assert names(find(rig.scheduler, text, 9)) == expected

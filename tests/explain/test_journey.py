@@ -1,4 +1,4 @@
-"""A pod's way through the scheduler, for people."""
+"""Rendering a pod's state, queue history and steps."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ def test_a_placed_pod_is_on_its_node():
     assert describe_state(WEB, NOW) == "shop/web-1 is on a"
 
 
-def test_of_a_pending_pod_is_said_since_when_it_waits_for_what_and_until_when():
+def test_describes_the_age_plugins_and_next_retry_of_a_pending_pod():
     view = replace(BIG, next_try="2026-01-02T03:15:05Z", queue="backoff")
     assert describe_state(view, NOW) == (
         "shop/big is pending and in backoff, for 10m, after 3 attempts; "
@@ -39,7 +39,7 @@ def test_of_a_pending_pod_is_said_since_when_it_waits_for_what_and_until_when():
         (QueueEvent(time=NOW, what="Something"), "Something"),
     ],
 )
-def test_what_happened_is_told_in_words(event, told):
+def test_describes_each_queue_event(event, told):
     assert told in text(history([event], NOW)).splitlines()[-1]
 
 

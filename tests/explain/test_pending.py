@@ -1,4 +1,4 @@
-"""Waiting pods, grouped by what holds them up and what they have in common."""
+"""Pending pods, grouped by cause and shape."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from tests.builders import node, pod
 from tests.cycle.rig import PROFILE, Rig
 
 
-async def test_pods_of_one_template_with_one_cause_are_a_group() -> None:
+async def test_groups_pods_by_template_and_cause() -> None:
     rig = Rig()
     rig.put(node("n").capacity(cpu="1"))
     for number in range(3):
@@ -31,14 +31,14 @@ async def test_pods_of_one_template_with_one_cause_are_a_group() -> None:
     assert second.pods == ("default/other",)
 
 
-def test_pods_that_were_not_tried_yet_say_so() -> None:
+def test_reports_pods_that_were_not_tried_yet() -> None:
     rig = Rig()
     rig.put(pod("p"))
     (group,) = pending_view(rig.scheduler, rig.clock.now).groups
     assert (group.cause, group.plugins, group.queues) == (NOT_TRIED, (), {"active": 1})
 
 
-def test_pods_behind_a_gate_name_it_and_are_not_tried_by_themselves() -> None:
+def test_gated_pods_name_their_gate_and_have_no_retry() -> None:
     rig = Rig()
     rig.put(pod("p").gate("example.com/approval"))
     (group,) = pending_view(rig.scheduler, rig.clock.now).groups
@@ -46,7 +46,7 @@ def test_pods_behind_a_gate_name_it_and_are_not_tried_by_themselves() -> None:
     assert "example.com/approval" in group.cause
 
 
-async def test_a_group_lists_no_more_pods_than_it_is_asked_for() -> None:
+async def test_limits_the_pod_names_of_a_group() -> None:
     rig = Rig()
     rig.put(*(pod(f"p{number}") for number in range(5)))
     (group,) = pending_view(rig.scheduler, rig.clock.now, names=2).groups

@@ -1,4 +1,4 @@
-"""Where pods are on their way through the scheduler."""
+"""The queue or stage that each pod is in."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from tests.builders import node, pod
 from tests.cycle.rig import Rig
 
 
-async def test_pods_on_their_way_to_a_node_are_counted_as_binding() -> None:
+async def test_counts_assumed_pods_as_binding() -> None:
     rig = Rig()
     rig.put(node("n"), pod("p"))
     assert queue_counts(rig.scheduler)["active"] == 1
@@ -18,7 +18,7 @@ async def test_pods_on_their_way_to_a_node_are_counted_as_binding() -> None:
     assert queue_counts(rig.scheduler)["binding"] == 0
 
 
-async def test_a_pod_is_in_the_queue_that_it_waits_in() -> None:
+async def test_returns_the_queue_that_holds_a_pod() -> None:
     rig = Rig()
     rig.put(pod("gated").gate("g"), pod("active"))
     entries = {name: rig.queue.get("default", name) for name in ("gated", "active")}

@@ -1,4 +1,4 @@
-"""A pod, and what is known of its way through the scheduler."""
+"""The view of a pod's state and history."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from tests.builders import node, pod
 from tests.cycle.rig import Rig
 
 
-def test_of_a_stranger_nothing_is_known() -> None:
+def test_an_unknown_pod_has_no_state_or_history() -> None:
     view = pod_view(Rig().scheduler, None, "default", "stranger")
     assert (view.state, view.pod, view.history) == ("Unknown", "default/stranger", ())
 
@@ -20,7 +20,7 @@ async def test_a_placed_pod_has_a_node() -> None:
     assert (view.state, view.node, view.priority, view.queue) == ("Scheduled", "n", 7, "")
 
 
-async def test_a_pod_that_was_turned_down_tells_what_it_waits_for_and_until_when() -> None:
+async def test_an_unschedulable_pod_has_its_rejecting_plugins_and_next_retry() -> None:
     rig = Rig()
     rig.put(node("n").capacity(cpu="1"), pod("p").cpu("5"))
     await rig.run()
@@ -42,7 +42,7 @@ async def test_the_next_try_is_at_the_end_of_a_backoff() -> None:
     assert [(event.what, event.event, event.object) for event in view.history[3:]] == [("Woken", "NodeAdd", "m")]
 
 
-def test_a_gated_pod_says_so() -> None:
+def test_a_gated_pod_has_a_gated_decision() -> None:
     rig = Rig()
     rig.put(pod("p").gate("example.com/approval"))
     view = pod_view(rig.scheduler, None, "default", "p")

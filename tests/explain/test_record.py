@@ -27,7 +27,7 @@ HEADER = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeScheduler
 
 
 def decide(wanted: PodBuilder, *nodes: NodeBuilder, plugins: Any = None) -> DecisionRecord:
-    """The record of a decision, under a profile with changes to its plugins."""
+    """Return the record of a decision, optionally with changes to the profile's plugins."""
     cluster = state(nodes)
     gates = FeatureGates()
     given = {**HEADER, "profiles": [{"schedulerName": "s", "plugins": plugins or {}}]}
@@ -47,12 +47,12 @@ def decide(wanted: PodBuilder, *nodes: NodeBuilder, plugins: Any = None) -> Deci
 
 
 def only(*names: str) -> dict[str, Any]:
-    """Required node affinity by name."""
+    """Return a required node affinity for these node names."""
     return {"matchFields": [{"key": "metadata.name", "operator": "In", "values": list(names)}]}
 
 
 class TestFeasible:
-    def test_totals_are_the_sums_of_what_each_plugin_adds(self) -> None:
+    def test_totals_are_the_sums_of_the_weighted_scores(self) -> None:
         found = decide(pod("p").cpu("1"), node("n1"), node("n2"))
         for score in found.feasible.values():
             assert score.total == sum(score.plugins.values())
@@ -63,7 +63,7 @@ class TestFeasible:
         taints = {name: (s.raw["TaintToleration"], s.plugins["TaintToleration"]) for name, s in found.feasible.items()}
         assert taints == {"n1": (0, 300), "n2": (1, 0)}
 
-    def test_best_are_all_nodes_with_the_highest_total(self) -> None:
+    def test_best_lists_all_nodes_with_the_highest_total(self) -> None:
         found = decide(pod("p"), node("n3"), node("n1"), node("n2").taint("slow", effect="PreferNoSchedule"))
         assert found.best == ("n1", "n3")
 
@@ -72,7 +72,7 @@ class TestFeasible:
         assert found.prescore_skipped == ("InterPodAffinity", "NodeAffinity", "PodTopologySpread")
         assert not set(found.prescore_skipped) & set(found.feasible["n1"].plugins)
 
-    def test_a_single_node_is_scored_though_the_scheduler_would_not(self) -> None:
+    def test_scores_a_single_feasible_node_and_sets_score_skipped(self) -> None:
         found = decide(pod("p"), node("n1"), node("n2").taint("gpu"))
         assert found.score_skipped
         assert found.feasible["n1"].total > 0
@@ -86,7 +86,7 @@ class TestFeasible:
 
 
 class TestInfeasible:
-    def test_each_node_has_its_first_refusal(self) -> None:
+    def test_each_node_has_its_first_rejection(self) -> None:
         found = decide(pod("p").cpu("64"), node("n1"), node("n2").taint("gpu"), node("n3").capacity(cpu="128"))
         assert {name: (r.plugin, r.code, r.reasons) for name, r in found.infeasible.items()} == {
             "n1": ("NodeResourcesFit", "UnschedulableAndUnresolvable", ("Insufficient cpu",)),
@@ -98,7 +98,7 @@ class TestInfeasible:
         found = decide(pod("p").requests(cpu="64", memory="999Gi"), node("n1"))
         assert found.infeasible["n1"].reasons == ("Insufficient cpu", "Insufficient memory")
 
-    def test_nodes_that_prefilter_left_out(self) -> None:
+    def test_records_nodes_excluded_by_pre_filter(self) -> None:
         found = decide(pod("p").requires_node(only("n1")), node("n1"), node("n2"))
         rejection = found.infeasible["n2"]
         assert (rejection.plugin, rejection.code, rejection.restricted) == (
@@ -110,14 +110,14 @@ class TestInfeasible:
 
 
 class TestPreFilter:
-    def test_success_names_who_restricts_and_who_is_skipped(self) -> None:
+    def test_success_names_the_restricting_and_skipped_plugins(self) -> None:
         found = decide(pod("p").requires_node(only("n1", "n2")), node("n1"), node("n3")).prefilter_status
         assert found is not None
         assert (found.code, found.node_names, found.restricted_by) == ("Success", ("n1", "n2"), ("NodeAffinity",))
         assert "NodePorts" in found.skipped_filter
         assert "NodeResourcesFit" not in found.skipped_filter
 
-    def test_a_refusal_is_that_of_all_nodes(self) -> None:
+    def test_a_rejection_applies_to_all_nodes(self) -> None:
         term = {"matchFields": [*only("n1")["matchFields"], *only("n2")["matchFields"]]}
         found = decide(pod("p").requires_node(term), node("n1"), node("n2"))
         assert found.prefilter_status is not None
@@ -131,27 +131,27 @@ class TestPreFilter:
         assert found.unschedulable_plugins == ("NodeAffinity",)
         assert found.message == "0/2 nodes are available: pod affinity terms conflict."
 
-    def test_a_node_in_prospect_settles_it(self) -> None:
+    def test_a_feasible_nominated_node_skips_the_other_nodes(self) -> None:
         found = decide(pod("p").nominated("n2"), node("n1"), node("n2"))
         assert (found.nominated_path, list(found.feasible), found.infeasible) == (True, ["n2"], {})
 
 
 class TestFailures:
-    def test_of_the_attempt_itself(self) -> None:
+    def test_records_a_plugin_error(self) -> None:
         broken = {"weight": 1, "preference": {"matchExpressions": [{"key": "a", "operator": "In", "values": ["-1"]}]}}
         path = "spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution"
         found = decide(pod("p").set(path, [broken]), node("n1"), node("n2"))
         assert found.reason == "SchedulerError"
         assert (found.feasible, found.best, found.unschedulable_plugins) == ({}, (), ())
 
-    def test_before_any_node_was_looked_at(self) -> None:
+    def test_records_a_failure_before_any_node_was_evaluated(self) -> None:
         found = failed(Failure("Unschedulable", "no nodes available to schedule pods"))
         assert msgspec.to_builtins(found) == {
             "reason": "Unschedulable",
             "message": "no nodes available to schedule pods",
         }
 
-    def test_before_the_queue(self) -> None:
+    def test_records_a_pre_enqueue_rejection(self) -> None:
         found = gated(unresolvable("waiting").by("SchedulingGates"))
         assert msgspec.to_builtins(found) == {
             "prefilter_status": {
@@ -165,16 +165,16 @@ class TestFailures:
 
 
 @pytest.mark.parametrize("field", ["feasible", "infeasible", "best", "prefilter_status", "score_skipped"])
-def test_what_there_is_nothing_to_tell_of_is_left_out(field: str) -> None:
+def test_omits_empty_fields(field: str) -> None:
     assert field not in msgspec.to_builtins(DecisionRecord())
 
 
 def plain(found: Any) -> Any:
-    """As it is printed."""
+    """Return the record as it is serialized."""
     return msgspec.json.decode(msgspec.json.encode(found))
 
 
-def test_what_was_done_to_make_room_is_told() -> None:
+def test_records_the_post_filter_result() -> None:
     cluster = state([node("n")])
     leaving, victim, nominated = (info(made, cluster) for made in (pod("a").terminating(), pod("b"), pod("c")))
     eviction = Eviction("n", (leaving, victim), 1)
@@ -196,7 +196,7 @@ def test_what_was_done_to_make_room_is_told() -> None:
     }
 
 
-def test_without_an_answer_there_is_no_more_than_the_message() -> None:
+def test_a_post_filter_outcome_without_a_result_has_only_a_message() -> None:
     found = post_filter_record(PostFilterOutcome(Code.ERROR, "boom", None, "A"))
     assert plain(found) == {
         "code": "Error",
@@ -209,7 +209,7 @@ def test_without_an_answer_there_is_no_more_than_the_message() -> None:
     assert post_filter_record(None) is None
 
 
-def test_a_nominated_node_that_prefilter_leaves_out_is_told_like_the_others() -> None:
+def test_an_excluded_nominated_node_is_marked_restricted() -> None:
     wanted = pod("p").nominated("a").requires_node(only("b")).cpu("99")
     found = decide(wanted, node("a"), node("b"), node("c")).infeasible
     assert {name: rejection.restricted for name, rejection in found.items()} == {"a": True, "b": False, "c": True}
@@ -221,7 +221,7 @@ class TestKnownScores:
         assert found["n1"] is found["n2"]
         assert found["n1"] != found["n3"]
 
-    def test_so_do_the_nodes_of_later_decisions(self) -> None:
+    def test_later_decisions_reuse_interned_scores(self) -> None:
         known = KnownScores()
         first = known.of(("A", "B"), np.array([[3, 5], [1, 2], [2, 3], [7, 8], [9, 10]]))
         assert [msgspec.to_builtins(score) for score in first] == [
@@ -233,12 +233,12 @@ class TestKnownScores:
         assert again[0] is first[1]
         assert again[2].raw["A"] == 9
 
-    def test_points_of_other_plugins_are_other_scores(self) -> None:
+    def test_does_not_share_scores_across_different_plugins(self) -> None:
         known = KnownScores()
         points = np.array([[3], [3], [3]])
         assert known.of(("A",), points)[0].plugins == {"A": 3}
         assert known.of(("B",), points)[0].plugins == {"B": 3}
 
-    def test_there_may_be_no_node_and_no_plugin(self) -> None:
+    def test_accepts_no_nodes_or_no_plugins(self) -> None:
         assert KnownScores().of(("A",), np.empty((3, 0), np.int64)) == []
         assert [score.total for score in KnownScores().of((), np.array([[1, 1]]))] == [1, 1]

@@ -1,4 +1,4 @@
-"""Work in steps: what comes of it is the same, whether others go on between them or not."""
+"""Running steps gives the same result with or without yielding to the event loop."""
 
 from __future__ import annotations
 
@@ -21,14 +21,14 @@ def counted(number: int, done: list[str]) -> Steps[int]:
 
 
 @pytest.mark.parametrize("number", [0, 1, 3])
-def test_in_one_go_all_steps_are_taken(number: int) -> None:
+def test_in_one_go_runs_all_steps(number: int) -> None:
     done: list[str] = []
     assert in_one_go(counted(number, done)) == number
     assert done == ["step"] * number
 
 
 @pytest.mark.parametrize("number", [0, 1, 3])
-async def test_in_turns_others_go_on_after_each_step(number: int) -> None:
+async def test_in_turns_lets_other_tasks_run_after_each_step(number: int) -> None:
     done: list[str] = []
 
     async def other() -> None:
@@ -43,7 +43,7 @@ async def test_in_turns_others_go_on_after_each_step(number: int) -> None:
 
 
 @pytest.mark.parametrize("way", ["one go", "turns"])
-async def test_what_a_step_raises_ends_it(way: str) -> None:
+async def test_an_exception_in_a_step_propagates(way: str) -> None:
     def failing() -> Steps[int]:
         yield
         raise ValueError("no")
@@ -52,7 +52,7 @@ async def test_what_a_step_raises_ends_it(way: str) -> None:
         in_one_go(failing()) if way == "one go" else await in_turns(failing())
 
 
-async def test_whoever_gives_up_waiting_ends_the_steps_where_they_are() -> None:
+async def test_cancellation_stops_the_remaining_steps() -> None:
     done: list[str] = []
     work = asyncio.create_task(in_turns(counted(1_000, done)))
     await asyncio.sleep(0)

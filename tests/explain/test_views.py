@@ -1,4 +1,4 @@
-"""Views are JSON with stable names: what is written can be read back."""
+"""Views have stable JSON names, and can be decoded again."""
 
 import inspect
 
@@ -14,7 +14,7 @@ ALL: list[type[views.View]] = [
 
 @pytest.mark.parametrize("view", ALL, ids=lambda view: view.__name__)
 def test_every_view_has_a_schema(view: type[views.View]) -> None:
-    """Its types are known at run time, so that clients can decode it."""
+    """The field types must resolve at run time, so that clients can decode the view."""
     assert msgspec.json.schema(view)
 
 
@@ -33,7 +33,7 @@ def test_names_are_in_camel_case_and_defaults_left_out() -> None:
     assert msgspec.json.decode(text, type=views.Decision) == views.Decision(summary=summary)
 
 
-def test_all_of_them_go_by_one_name() -> None:
+def test_the_package_exports_every_view() -> None:
     def below(view: type[views.View]) -> set[type[views.View]]:
         return {view, *(found for each in view.__subclasses__() for found in below(each))}
 
@@ -43,7 +43,7 @@ def test_all_of_them_go_by_one_name() -> None:
     assert {view.__name__ for view in ALL} | {"API_VERSION"} == set(views.__all__)
 
 
-def test_no_two_are_called_the_same() -> None:
-    """The description of the API names them by their classes, wherever these are."""
+def test_view_names_are_unique() -> None:
+    """The API schema identifies views by class name, regardless of their module."""
     names = [view.__name__ for view in ALL]
     assert len(names) == len(set(names))

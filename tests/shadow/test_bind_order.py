@@ -1,4 +1,4 @@
-"""Under which circumstances a choice is the best that there was."""
+"""The assumptions about bind order and sampling under which a choice is among the best."""
 
 from __future__ import annotations
 
@@ -22,14 +22,14 @@ if TYPE_CHECKING:
 
 @pytest.fixture
 async def scheduler() -> Scheduler:
-    """One with the default profile and nothing in its state."""
+    """A scheduler with the default profile and an empty state."""
     gates = FeatureGates()
     config = default_config(feature_gates=gates)
     return assemble(config, registry=IN_TREE, gates=gates, writer=MemoryWriter(MemoryCluster()))
 
 
 def filled(scheduler: Scheduler, nodes: Iterable[Any], pods: Iterable[Any] = ()) -> list[str]:
-    """Fill the state; the uids of the pods, the last one first."""
+    """Add nodes and pods to the state, and return the pods' UIDs, last one first."""
     for item in nodes:
         scheduler.state.set_node(item.build())
     uids = []
@@ -60,14 +60,14 @@ def test_a_choice_among_the_best_needs_no_explanation(scheduler: Scheduler) -> N
     assert explained(scheduler, pod("a").cpu("1"), "n1") == Explanation(0, None)
 
 
-def test_a_bind_that_the_other_scheduler_did_not_know(scheduler: Scheduler) -> None:
-    """n1 was empty when it was chosen; the pod on it overtook."""
+def test_an_uncounted_earlier_bind_explains_a_choice(scheduler: Scheduler) -> None:
+    """n1 was empty when it was chosen. The pod now on it was decided later, but bound first."""
     earlier = filled(scheduler, [node("n1"), node("n2")], [pod("x").cpu("1").on("n2"), pod("y").cpu("2").on("n1")])
     assert explained(scheduler, pod("a").cpu("1"), "n1", earlier=earlier) == Explanation(1, None)
 
 
-def test_of_the_binds_in_flight_only_those_that_speak_against_the_node(scheduler: Scheduler) -> None:
-    """The pod on n1 was decided on later than the pod, the one on n2, which was seen after it, before."""
+def test_omits_only_the_in_flight_binds_that_count_against_the_node(scheduler: Scheduler) -> None:
+    """The pod on n1 was decided after this pod. The pod on n2 was decided before it, but its bind was seen later."""
     pods = [pod("y").cpu("1").on("n1"), pod("a").cpu("1").on("n1"), pod("x").cpu("3").on("n2")]
     x, own, y = filled(scheduler, [node("n1"), node("n2")], pods)
     asked = pod("a").set("metadata.uid", own).cpu("1")
@@ -79,24 +79,24 @@ def test_of_the_binds_in_flight_only_those_that_speak_against_the_node(scheduler
     assert explained(scheduler, asked, "n1", earlier=[y], later=[x]) is None
 
 
-def test_a_choice_that_nothing_explains(scheduler: Scheduler) -> None:
+def test_returns_none_for_an_unexplained_choice(scheduler: Scheduler) -> None:
     filled(scheduler, [node("n1"), node("n2")], [pod("x").cpu("2").on("n1")])
     assert explained(scheduler, pod("a").cpu("1"), "n1") is None
 
 
-def test_a_node_that_is_not_there(scheduler: Scheduler) -> None:
+def test_returns_none_for_an_unknown_node(scheduler: Scheduler) -> None:
     filled(scheduler, [node("n1")])
     assert explained(scheduler, pod("a").cpu("1"), "gone") is None
 
 
-def test_no_choice_where_nothing_fits(scheduler: Scheduler) -> None:
+def test_explains_no_choice_only_if_no_node_fits(scheduler: Scheduler) -> None:
     filled(scheduler, [node("n1").capacity(cpu="1")])
     assert explained(scheduler, pod("a").cpu("2"), "") == Explanation(0, None)
     assert explained(scheduler, pod("a").cpu("1"), "") is None
 
 
-def test_the_best_of_a_sample(scheduler: Scheduler) -> None:
-    """150 nodes, of which a search finds 100: an emptier one may be left out, but not fifty-one of them."""
+def test_sampling_explains_the_best_node_of_a_sample(scheduler: Scheduler) -> None:
+    """A sample of 100 in 150 nodes can miss one emptier node, but not 51."""
     names = [f"n{number:03}" for number in range(150)]
     filled(scheduler, map(node, names), (pod(f"on-{name}").cpu("1").on(name) for name in names[:100]))
     found = explained(scheduler, pod("a").cpu("1"), "n050")
@@ -106,7 +106,9 @@ def test_the_best_of_a_sample(scheduler: Scheduler) -> None:
 
 
 @pytest.mark.parametrize(("step", "expected"), [(30, Explanation(0, 100)), (10, None)])
-def test_a_sample_in_an_unknown_node_order(scheduler: Scheduler, step: int, expected: Explanation | None) -> None:
+def test_sampling_in_an_unknown_node_order_must_be_plausible(
+    scheduler: Scheduler, step: int, expected: Explanation | None
+) -> None:
     """A sample of 100 in 150 nodes can miss 5 scattered better nodes, but hardly 15."""
     names = [f"n{number:03}" for number in range(150)]
     busy = [name for name in names if name not in names[::step]]
@@ -114,7 +116,7 @@ def test_a_sample_in_an_unknown_node_order(scheduler: Scheduler, step: int, expe
     assert explained(scheduler, pod("a").cpu("1"), "n051") == expected
 
 
-def test_nothing_is_left_of_what_was_tried(scheduler: Scheduler) -> None:
+def test_leaves_the_state_unchanged(scheduler: Scheduler) -> None:
     earlier = filled(scheduler, [node("n1"), node("n2")], [pod("y").cpu("2").on("n1")])
     profile = next(iter(scheduler.profiles.values()))
     before = scheduler.state.nodes.requested.copy()

@@ -1,4 +1,4 @@
-"""Another scheduler's decisions as they come in by informers."""
+"""Observing another scheduler's decisions through informers."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 
 class World:
-    """A cluster with another scheduler, played by the test, and an observer."""
+    """A cluster with an observer, in which the test acts as the other scheduler."""
 
     def __init__(self, *gate_values: str) -> None:
         gates = FeatureGates.parse(*gate_values)
@@ -41,7 +41,7 @@ class World:
         connect(scheduler, self.cluster, self.observer)
 
     def begin(self, *objects: Any) -> None:
-        """What is there, then the watch."""
+        """Add the initial objects, then start observing."""
         for item in objects:
             self.cluster.put(item.build())
         self.cluster.sync()
@@ -51,13 +51,13 @@ class World:
         self.cluster.put(pod(name).scheduler(scheduler).cpu(cpu).build())
 
     def bind(self, name: str, node_name: str) -> None:
-        """The other scheduler places a pod."""
+        """Bind a pod as the other scheduler."""
         found = self.cluster.get(PODS, "default", name)
         assert found is not None
         self.cluster.put(replace(found, spec=replace(found.spec, node_name=node_name)))
 
     def refuse(self, name: str) -> None:
-        """It says that the pod fits nowhere."""
+        """Mark a pod unschedulable as the other scheduler."""
         found = self.cluster.get(PODS, "default", name)
         assert found is not None
         condition = PodCondition(type="PodScheduled", status="False", reason="Unschedulable", message="0/2 nodes")
@@ -107,7 +107,7 @@ def test_a_member_of_a_pod_group_is_not_compared() -> None:
     assert (world.outcomes, world.tally.failed, len(world.state.pods)) == ([], 1, 1)
 
 
-def test_the_decision_is_taken_before_the_pod_counts(world: World) -> None:
+def test_compares_before_counting_the_pod_on_its_node(world: World) -> None:
     """The pod fills its node, so that it would not fit if it were counted."""
     world.create("a", cpu="4")
     world.bind("a", "n1")
@@ -115,7 +115,7 @@ def test_the_decision_is_taken_before_the_pod_counts(world: World) -> None:
     assert len(world.state.pods) == 1
 
 
-async def test_a_worse_choice_stands_once_nothing_can_explain_it_any_more() -> None:
+async def test_a_worse_choice_differs_once_no_bind_can_explain_it() -> None:
     world = World()
     world.begin(node("n1").capacity(cpu="4"), node("n2").capacity(cpu="4"), pod("there").cpu("2").on("n1"))
     world.create("a")
@@ -130,8 +130,8 @@ async def test_a_worse_choice_stands_once_nothing_can_explain_it_any_more() -> N
     assert "NodeResourcesFit" in world.seen[0].agreement.behind
 
 
-def test_binds_that_overtook_it_explain_a_choice(world: World) -> None:
-    """a was to go to n1, and so was b, decided next; but b is seen bound first."""
+def test_overtaking_binds_explain_a_choice(world: World) -> None:
+    """a is decided first and gets n2, but the binds of b and c are seen before its own."""
     world.create("a", cpu="1")
     world.create("b", cpu="2")
     world.create("c", cpu="1")
@@ -143,7 +143,7 @@ def test_binds_that_overtook_it_explain_a_choice(world: World) -> None:
 
 
 async def test_a_bind_that_is_seen_later_explains_a_choice() -> None:
-    """a went to n2 since b was on its way to n1, although a was bound first."""
+    """a went to n2 because b was already assumed on n1, although a was bound first."""
     world = World()
     world.begin(node("n1").capacity(cpu="4"), node("n2").capacity(cpu="4"), pod("there").cpu("2").on("n2"))
     world.create("b", cpu="3")
@@ -156,7 +156,7 @@ async def test_a_bind_that_is_seen_later_explains_a_choice() -> None:
     assert world.seen[1].detail == "decided after 1 bind that became known later"
 
 
-def test_a_refusal_that_is_shared_agrees(world: World) -> None:
+def test_agrees_if_both_find_the_pod_unschedulable(world: World) -> None:
     world.create("big", cpu="8")
     world.refuse("big")
     assert world.outcomes == [("big", Outcome.AGREED)]
@@ -165,7 +165,7 @@ def test_a_refusal_that_is_shared_agrees(world: World) -> None:
     assert len(world.seen) == 1
 
 
-def test_a_refusal_that_is_not_shared_differs_even_if_the_pod_is_placed_soon(world: World) -> None:
+def test_an_unschedulable_verdict_differs_even_if_the_pod_is_bound_soon_after(world: World) -> None:
     world.create("a")
     world.refuse("a")
     assert world.observer.open == 1
@@ -174,7 +174,7 @@ def test_a_refusal_that_is_not_shared_differs_even_if_the_pod_is_placed_soon(wor
     assert world.outcomes == [("a", Outcome.AGREED), ("a", Outcome.DIFFERENT)]
 
 
-def test_pods_of_others_count_but_are_not_compared(world: World) -> None:
+def test_pods_of_other_schedulers_count_but_are_not_compared(world: World) -> None:
     world.create("theirs", cpu="4", scheduler="somebody")
     world.bind("theirs", "n1")
     assert world.seen == []
@@ -183,12 +183,12 @@ def test_pods_of_others_count_but_are_not_compared(world: World) -> None:
     assert world.outcomes == [("a", Outcome.AGREED)]
 
 
-def test_a_pod_that_came_with_its_node_is_skipped(world: World) -> None:
+def test_skips_a_pod_first_seen_already_bound(world: World) -> None:
     world.cluster.put(pod("daemon").scheduler("other").on("n1").build())
     assert (world.seen, world.tally.skipped) == ([], 1)
 
 
-async def test_what_was_there_before_is_not_compared() -> None:
+async def test_does_not_compare_pods_bound_before_the_initial_sync() -> None:
     world = World()
     world.begin(node("n1"), pod("old").scheduler("other").on("n1"), pod("new").scheduler("other"))
     assert (world.seen, world.tally.skipped, world.observer.waiting) == ([], 0, 1)
@@ -196,7 +196,7 @@ async def test_what_was_there_before_is_not_compared() -> None:
     assert world.outcomes == [("new", Outcome.AGREED)]
 
 
-def test_pods_with_a_node_in_prospect_hold_it_against_lesser_ones(world: World) -> None:
+def test_nominated_pods_hold_their_node_against_lower_priorities(world: World) -> None:
     high = pod("high").scheduler("other").cpu("4").set("spec.priority", 10).set("status.nominatedNodeName", "n1")
     world.cluster.put(high.build())
     world.create("a")

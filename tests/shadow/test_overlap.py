@@ -33,7 +33,7 @@ def groups(overlap: Overlap) -> list[str]:
         pytest.param(attempt(1, 15, in_order=False, until=-6), [], id="retried long before"),
     ],
 )
-def test_an_earlier_bind(other, expected):
+def test_classifies_an_earlier_bind(other, expected):
     assert groups(Overlap(attempt(10, 20), [other], [])) == expected
 
 
@@ -48,7 +48,7 @@ def test_an_earlier_bind(other, expected):
         pytest.param(None, "unrelated", id="a third scheduler"),
     ],
 )
-def test_a_later_bind(other, expected):
+def test_classifies_a_later_bind(other, expected):
     overlap = Overlap(attempt(10, 20), [], [])
     overlap.add_bind("uid", other)
     assert groups(overlap) == [expected]

@@ -1,4 +1,4 @@
-"""What is counted of observed decisions."""
+"""Counting observed decisions."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ def observation(outcome: Outcome = Outcome.AGREED, *, node: str = "n1", waited: 
     )
 
 
-def test_nothing_observed_is_no_agreement() -> None:
+def test_an_empty_report_has_no_agreement() -> None:
     report = Tally(["other"]).report()
     assert (report.observed, report.agreement, report.decision_time.count) == (0, 0.0, 0)
     assert report.exact_agreement is None
 
 
-def test_what_differs_counts_against_agreement_and_what_is_explained_does_not() -> None:
+def test_only_unexplained_differences_lower_the_agreement() -> None:
     tally = Tally(["other"])
     for outcome in (Outcome.AGREED, Outcome.OTHER_ORDER, Outcome.SAMPLED, Outcome.DIFFERENT):
         tally.add(observation(outcome))
@@ -40,7 +40,7 @@ def test_what_differs_counts_against_agreement_and_what_is_explained_does_not() 
     assert [item.outcome for item in report.differences] == [Outcome.DIFFERENT]
 
 
-def test_refusals_are_counted_apart_and_have_no_latency() -> None:
+def test_counts_unschedulable_pods_separately_and_without_latency() -> None:
     tally = Tally(["other"])
     tally.add(observation())
     tally.add(observation(node="", waited=99.0))
@@ -58,13 +58,13 @@ def test_only_the_last_differences_are_kept() -> None:
     assert (report.outcomes["Different"], len(report.differences)) == (5, 2)
 
 
-def test_whoever_wants_to_know_is_told_of_each() -> None:
+def test_calls_on_add_for_each_observation() -> None:
     seen: list[Observation] = []
     tally = Tally(["other"], on_add=seen.append)
     tally.add(observation())
     assert seen == [observation()]
 
 
-def test_an_observation_reads_as_a_sentence() -> None:
+def test_formats_an_observation_as_a_sentence() -> None:
     said = observation(Outcome.DIFFERENT)
     assert str(said).startswith("default/a: n1 instead of n2, by 3 points")

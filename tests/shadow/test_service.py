@@ -1,4 +1,4 @@
-"""`berth shadow` on a small API server: what it reads, when it ends, what it refuses."""
+"""`berth shadow` against a small API server: its requests, limits and errors."""
 
 from __future__ import annotations
 
@@ -30,13 +30,13 @@ def observed(kubeconfig, server):
     return make
 
 
-async def test_it_ends_after_the_time_that_it_was_given(server, observed):
+async def test_stops_at_the_time_limit(server, observed):
     serve(server, nodes=[node("n").build()], pods=[pod("p").scheduler("default-scheduler").build()])
     report = await ShadowService(observed(), extent=Extent(seconds=0.2)).run()
     assert (report.schedulers, report.observed) == (("default-scheduler",), 0)
 
 
-async def test_a_stop_ends_it_and_progress_is_told_until_then(server, observed, eventually):
+async def test_reports_progress_until_stopped(server, observed, eventually):
     serve(server, nodes=[node("n").build()], pods=[pod("p").scheduler("default-scheduler").build()])
     waiting = []
     service = ShadowService(observed(), on_progress=lambda _tally, count: waiting.append(count))
@@ -47,13 +47,13 @@ async def test_a_stop_ends_it_and_progress_is_told_until_then(server, observed, 
     assert waiting[0] == 1
 
 
-async def test_nothing_is_written(server, observed):
+async def test_sends_only_get_requests(server, observed):
     serve(server, nodes=[node("n").build()], pods=[pod("p").scheduler("default-scheduler").build()])
     await ShadowService(observed(), extent=Extent(seconds=0.1)).run()
     assert {request.method for request in server.requests} == {"GET"}
 
 
-async def test_a_cluster_that_can_not_be_found(observed):
+async def test_reports_a_missing_kubeconfig(observed):
     given = observed()
     client = replace(given.config.client_connection, kubeconfig="/no/such/file")
     wrong = replace(given, config=replace(given.config, client_connection=client))
@@ -61,7 +61,7 @@ async def test_a_cluster_that_can_not_be_found(observed):
         await ShadowService(wrong).run()
 
 
-def test_only_the_profiles_that_were_asked_for():
+def test_keeps_only_the_requested_profiles():
     gates = FeatureGates()
     given = {**HEADER, "profiles": [{"schedulerName": "a"}, {"schedulerName": "b"}]}
     config = load_config(given, source="test", known_plugins=IN_TREE, feature_gates=gates)
@@ -71,7 +71,7 @@ def test_only_the_profiles_that_were_asked_for():
         observed_config(config, ["c"])
 
 
-def test_the_default_profile_under_any_name():
+def test_copies_the_default_profile_under_each_name():
     config = default_profiles(default_config(feature_gates=FeatureGates()), ["volcano", "default-scheduler"])
     assert [profile.scheduler_name for profile in config.profiles] == ["volcano", "default-scheduler"]
     assert issubclass(SettingsError, StartError)

@@ -1,4 +1,4 @@
-"""The report as people read it."""
+"""Rendering the shadow report."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ def text(tally: Tally) -> str:
     return stream.getvalue()
 
 
-def test_nothing_seen() -> None:
+def test_reports_that_no_decision_was_seen() -> None:
     assert text(Tally(["default-scheduler"])) == "No decision of default-scheduler was seen.\n"
 
 
-def test_counts_times_and_what_is_behind_the_differences() -> None:
+def test_shows_counts_latencies_and_differing_plugins() -> None:
     tally = Tally(["default-scheduler"])
     same = Agreement(verdict=Verdict.SAME, chosen="n1")
     other = Agreement(

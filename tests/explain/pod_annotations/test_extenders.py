@@ -1,4 +1,4 @@
-"""What extenders said, in the form of kube-scheduler-simulator."""
+"""Extender responses in kube-scheduler-simulator's format."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def of(decision, heard=HEARD, present=None, **more):
     }
 
 
-def test_each_key_has_the_answers_by_the_extenders_url():
+def test_responses_are_keyed_by_extender_url():
     found = of(PLACED)
     assert {key: found[key] for key in KEYS} == {
         "extender-filter-result": {
@@ -75,7 +75,7 @@ def test_each_key_has_the_answers_by_the_extenders_url():
     }
 
 
-def test_they_stand_among_no_plugins():
+def test_extenders_are_omitted_from_plugin_results():
     found = of(PLACED)
     assert found["score-result"] == {"a": {"NodeResourcesFit": "50"}, "b": {"NodeResourcesFit": "30"}}
     assert found["filter-result"]["c"] == {"NodeResourcesFit": "passed"}
@@ -83,18 +83,18 @@ def test_they_stand_among_no_plugins():
     assert found["bind-result"] == {}
 
 
-def test_the_result_of_an_attempt_is_the_last_one_of_the_history():
+def test_the_last_history_entry_includes_extender_results():
     found = of(PLACED)
     assert json.loads(found["result-history"][-1][PREFIX + KEYS[3]]) == found[KEYS[3]]
 
 
-def test_without_a_word_from_any_there_are_no_keys_and_former_ones_go():
+def test_removes_stale_keys_if_no_extender_responded():
     alone = replace(PLACED, feasible=replace(PLACED.feasible, columns=()), steps=())
     assert not set(KEYS) & of(alone, NOTHING).keys()
     assert of(alone, NOTHING, {PREFIX + KEYS[0]: "{}"})[KEYS[0]] is None
 
 
-def test_nodes_without_room_are_in_none_of_them():
+def test_omitted_nodes_are_omitted_from_all_extender_results():
     many = tuple(f"node-{number:05}" for number in range(9000))
     feasible = Feasible(names=many, totals=(1,) * 9000, columns=(column(FIRST, *range(9000)),))
     refused = ExtenderResponses({FIRST: Refused({f"far-{number:05}": "small" for number in range(9000)}, {})})
@@ -111,7 +111,7 @@ def test_nodes_without_room_are_in_none_of_them():
     assert len(names) > 100
 
 
-async def test_calls_are_kept_of_whoever_answered():
+async def test_stores_the_responses_of_each_extender():
     calls = ExtenderCalls(
         [
             StubExtender(FIRST, filter=passing("a", "b", failed={"c": "small"}), preempt={"a": VictimUIDs(("u",), 2)}),

@@ -1,4 +1,4 @@
-"""Annotations in the form of kube-scheduler-simulator."""
+"""Annotations in kube-scheduler-simulator's format."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def column(plugin, weight, *raw):
 
 
 def of(decision, present=None, **more):
-    """The annotations without the prefix, and what is JSON read."""
+    """Return the annotations without their prefix, with JSON values decoded."""
     found = {}
     for key, text in to_annotations(decision, PLUGINS, present or {}, **more).items():
         found[key.removeprefix(PREFIX)] = json.loads(text) if text and text[0] in "{[" else text
@@ -120,7 +120,7 @@ def size(annotations):
 
 
 class TestResults:
-    def test_a_placed_pod(self):
+    def test_annotates_a_placed_pod(self):
         found = of(PLACED)
         (last,) = found.pop("result-history")
         assert found.pop(LEFT_OUT) is None
@@ -128,13 +128,13 @@ class TestResults:
         assert last == {key: text for key, text in to_annotations(PLACED, PLUGINS, {}).items() if key in last}
         assert len(last) == len(PLACED_RESULT)
 
-    def test_values_are_compact_and_sorted_as_gos_encoder_makes_them(self):
+    def test_values_are_compact_and_sorted_like_go_json(self):
         text = to_annotations(PLACED, PLUGINS, {})[PREFIX + "score-result"]
         assert text == (
             '{"a":{"NodeResourcesFit":"50","TaintToleration":"60"},"b":{"NodeResourcesFit":"70","TaintToleration":"20"}}'
         )
 
-    def test_a_pod_that_fits_nowhere_and_victims_that_make_room(self):
+    def test_annotates_an_unschedulable_pod_with_preemption_victims(self):
         made_room = PostFilterRecord("Success", "", "d", ("ns/v",), ("ns/v",))
         found = of(
             Decision(
@@ -148,7 +148,7 @@ class TestResults:
         assert found["filter-result"]["c"] == {"TaintToleration": "tainted"}
         assert (found["score-result"], found["prescore-result"], found["selected-node"]) == ({}, {}, "")
 
-    def test_a_pod_that_pre_filter_refuses(self):
+    def test_annotates_a_pre_filter_rejection(self):
         refusal = Rejected(plugin="NodeAffinity", code="UnschedulableAndUnresolvable", reasons=("no",), nodes=("a",))
         found = of(
             Decision(
@@ -160,13 +160,13 @@ class TestResults:
         assert found["prefilter-result-status"] == {"NodeAffinity": "no"}
         assert found["filter-result"] == {}
 
-    def test_nodes_that_pre_filter_left_out_are_in_no_filter_result(self):
+    def test_nodes_excluded_by_pre_filter_have_no_filter_result(self):
         out = Rejected(plugin="NodeAffinity", code="", reasons=(), nodes=("b", "c"), left_out=True)
         found = of(Decision(summary=summary("a"), feasible=Feasible(names=("a",)), rejected=(out,)))
         assert found["prefilter-result"] == {"NodeAffinity": ["a"]}
         assert list(found["filter-result"]) == ["a"]
 
-    def test_plugins_that_fail_or_wait_on_the_way(self):
+    def test_annotates_plugins_that_fail_or_wait(self):
         waits = Step(point="Permit", plugin="Gang", seconds=0.1, code="Wait", timeouts={"Gang": 90.5})
         fails = Step(point="PreBind", plugin="VolumeBinding", seconds=0.1, code="Error", error="boom")
         found = of(Decision(summary=summary("a", "Error"), steps=(waits, fails)))
@@ -176,7 +176,7 @@ class TestResults:
         refuses = Step(point="Reserve", plugin="VolumeBinding", seconds=0.1, code="Unschedulable", error="full")
         assert of(Decision(summary=summary("a"), steps=(refuses,)))["reserve-result"] == {"VolumeBinding": "full"}
 
-    def test_a_plugin_that_would_wait_is_told_of_though_another_one_refuses(self):
+    def test_reports_a_waiting_permit_plugin_even_if_another_rejects(self):
         refuses = Step(
             point="Permit", plugin="Quota", seconds=0.1, code="Unschedulable", error="full", timeouts={"Gang": 3.0}
         )
@@ -184,23 +184,23 @@ class TestResults:
         assert found["permit-result"] == {"Gang": "wait", "Quota": "full"}
         assert found["permit-result-timeout"] == {"Gang": "3s", "Quota": "0s"}
 
-    def test_the_names_of_a_profiles_plugins(self):
+    def test_lists_the_plugin_names_of_a_profile(self):
         (profile,) = Rig().scheduler.profiles.values()
         assert plugins_of(profile).post_filter == ("DynamicResources", "DefaultPreemption")
 
 
 class TestHistory:
-    def test_former_results_come_first(self):
+    def test_previous_results_come_first(self):
         former = [{"x": "1"}, {"x": "2"}]
         history = of(PLACED, {HISTORY: json.dumps(former)})["result-history"]
         assert history[:2] == former
         assert len(history) == 3
 
-    def test_what_is_none_is_replaced(self):
+    def test_replaces_a_malformed_history(self):
         for text in ("", "no JSON", '{"a": 1}', "[1]"):
             assert len(of(PLACED, {HISTORY: text})["result-history"]) == 1
 
-    def test_the_oldest_ones_go_where_there_is_no_room(self):
+    def test_drops_the_oldest_results_at_the_size_limit(self):
         former = [{"x": str(number) * 60_000} for number in range(9)]
         annotations = to_annotations(PLACED, PLUGINS, {HISTORY: json.dumps(former)})
         kept = json.loads(annotations[HISTORY])
@@ -208,8 +208,8 @@ class TestHistory:
         assert size(annotations) <= LIMIT
 
 
-class TestRoom:
-    def test_the_best_and_the_nearest_nodes_stay(self):
+class TestSizeLimit:
+    def test_keeps_the_best_and_the_nearest_nodes(self):
         annotations = to_annotations(crowd(3000, 3000), PLUGINS, {})
         nodes = json.loads(annotations[PREFIX + "filter-result"])
         assert LIMIT * 0.8 < size(annotations) <= LIMIT
@@ -219,22 +219,22 @@ class TestRoom:
         assert set(json.loads(annotations[PREFIX + "score-result"])) == set(fitting)
         assert annotations[LEFT_OUT].startswith(f"{6001 - len(nodes)} of 6001 nodes are omitted")
 
-    def test_other_annotations_keep_theirs(self):
+    def test_leaves_room_for_other_annotations(self):
         present = {"theirs": "x" * 200_000}
         annotations = to_annotations(crowd(3000, 0), PLUGINS, present)
         assert size(annotations) + size(present) <= TOTAL_LIMIT
         assert json.loads(annotations[PREFIX + "filter-result"])
 
-    def test_own_former_ones_do_not_count(self):
+    def test_previous_result_annotations_do_not_count_against_the_limit(self):
         decision = crowd(300, 0)
         first = to_annotations(decision, PLUGINS, {})
         again = to_annotations(decision, PLUGINS, first | {LEFT_OUT: "x"})
         assert again[PREFIX + "filter-result"] == first[PREFIX + "filter-result"]
 
-    def test_without_any_nothing_is_written(self):
+    def test_writes_nothing_if_there_is_no_room(self):
         assert to_annotations(PLACED, PLUGINS, {"theirs": "x" * 260_000}) == {}
 
-    def test_escapes_count(self):
+    def test_json_escapes_count_against_the_limit(self):
         group = Rejected(
             plugin="TaintToleration", code="Unschedulable", reasons=('"\\é' * 99,), nodes=tuple(map(str, range(2000)))
         )

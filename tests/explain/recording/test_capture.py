@@ -1,6 +1,6 @@
-"""What is kept of a decision's nodes while it is fresh: what stays anyway is shared, what does not is packed.
+"""Capturing a decision's per-node results: cached vectors are shared, and per-cycle vectors are packed.
 
-That a decision is restored to the last point is held by the tests of what is kept.
+test_stored_nodes.py checks that a decision is restored exactly.
 """
 
 from __future__ import annotations
@@ -27,14 +27,14 @@ WEB = {"matchLabels": {"app": "web"}}
 
 
 class Keeper:
-    """A journal that keeps the nodes of each decision, and nothing else."""
+    """A journal that stores only the per-node results of each decision."""
 
     def __init__(self) -> None:
         self.ledger = Ledger()
         self.packer = Packer(self.ledger)
         self.kept: list[Details] = []
         self.shared: list[int] = []
-        """The bytes that the ledger has after each."""
+        """The ledger's size in bytes after each decision."""
 
     def attempted(self, attempt: Attempted) -> None:
         assert attempt.decision is not None
@@ -47,7 +47,7 @@ def copies(template: PodBuilder, number: int) -> list[PodBuilder]:
 
 
 async def kept(*pods: PodBuilder, nodes: int = 500, bare: int = 0, **rig: int) -> Keeper:
-    """What is kept of the attempts on these pods, one after the other; `bare` of the nodes are in no zone."""
+    """Schedule these pods in order and return what was captured. `bare` is the number of nodes without a zone."""
     keeper = Keeper()
     made = Rig(journal=keeper, **rig)
     made.put(*(node(f"bare{number}").capacity(cpu="4", pods="10") for number in range(bare)))
@@ -58,7 +58,7 @@ async def kept(*pods: PodBuilder, nodes: int = 500, bare: int = 0, **rig: int) -
     return keeper
 
 
-async def test_pods_of_one_template_share_the_plan_of_their_scores() -> None:
+async def test_pods_of_one_template_share_a_score_plan() -> None:
     keeper = await kept(*copies(pod("").cpu("1"), 3))
     assert keeper.kept[0].plan is not None
     assert all(one.plan is keeper.kept[0].plan for one in keeper.kept)
@@ -71,19 +71,19 @@ async def test_a_record_does_not_keep_the_row_caches_alive() -> None:
     assert not record.plan.rows
 
 
-async def test_another_template_has_a_plan_of_its_own() -> None:
+async def test_different_templates_have_different_score_plans() -> None:
     keeper = await kept(pod("a").cpu("1"), pod("b").cpu("2"))
     assert keeper.kept[0].plan is not keeper.kept[1].plan
 
 
-async def test_one_more_pod_of_a_template_takes_far_less_than_its_vectors() -> None:
+async def test_another_pod_of_a_template_uses_far_less_memory_than_its_vectors() -> None:
     """500 nodes with nine scores of eight bytes each would be 36,000 bytes."""
     keeper = await kept(*copies(pod("").cpu("1"), 40))
     per_pod = (keeper.shared[-1] - keeper.shared[9]) / 30
     assert per_pod + keeper.kept[-1].bytes < 4_000
 
 
-async def test_who_fits_follows_from_the_verdicts_unless_some_nodes_were_left_out() -> None:
+async def test_stores_feasible_nodes_only_when_nodes_are_sampled() -> None:
     everywhere = await kept(pod("p").cpu("1"))
     assert (everywhere.kept[0].feasible, everywhere.kept[0].evaluated) == (None, None)
     sampled = await kept(pod("p").cpu("1"), percentage=30)
@@ -92,25 +92,25 @@ async def test_who_fits_follows_from_the_verdicts_unless_some_nodes_were_left_ou
     assert sampled.kept[0].bytes > everywhere.kept[0].bytes
 
 
-async def test_a_pod_that_fits_nowhere_has_verdicts_and_no_scores() -> None:
+async def test_an_unschedulable_pod_has_verdicts_and_no_scores() -> None:
     one = (await kept(pod("p").cpu("9"), nodes=3)).kept[0]
     assert [name for name, _, _ in one.verdicts] == ["NodeResourcesFit"]
     assert (one.scored, one.plan, one.made, one.versions) == (False, None, [], [])
 
 
-async def test_codes_are_kept_with_their_words() -> None:
-    """The plugin words them by the cycle, which is over when somebody asks."""
+async def test_stores_the_status_of_each_filter_code() -> None:
+    """The plugin needs the cycle to build a status, and the cycle has ended by the time of a query."""
     ((_, words, _),) = (await kept(pod("p").cpu("9"), nodes=3)).kept[0].verdicts
     assert {status.reasons for status in words.values()} == {("Insufficient cpu",)}
     assert {status.plugin for status in words.values()} == {"NodeResourcesFit"}
 
 
-async def test_a_filter_that_let_all_pass_leaves_nothing_if_it_is_asked_in_each_cycle() -> None:
+async def test_stores_nothing_for_a_per_cycle_filter_that_passes_all_nodes() -> None:
     spread = pod("p").label(app="web").spreads(ZONE, 1, labelSelector=WEB)
     assert "PodTopologySpread" not in [name for name, _, _ in (await kept(spread)).kept[0].verdicts]
 
 
-async def test_scores_that_follow_from_the_pods_around_are_made_for_each_cycle() -> None:
+async def test_stores_topology_spread_scores_per_cycle() -> None:
     soft = pod("p").label(app="web").spreads(ZONE, 1, soft=True, labelSelector=WEB)
     one = (await kept(soft)).kept[0]
     assert "PodTopologySpread" in [scores[0] for scores in one.made]
@@ -119,7 +119,7 @@ async def test_scores_that_follow_from_the_pods_around_are_made_for_each_cycle()
     assert "PodTopologySpread" in one.plan.order
 
 
-async def test_what_a_normalizer_holds_on_to_counts_for_the_decision() -> None:
+async def test_normalizer_arrays_count_toward_the_record_size() -> None:
     """Soft spreading remembers which nodes lack the label."""
     soft = pod("p").label(app="web").spreads(ZONE, 1, soft=True, labelSelector=WEB)
     without = (await kept(soft)).kept[0].bytes
@@ -139,7 +139,7 @@ async def test_what_a_normalizer_holds_on_to_counts_for_the_decision() -> None:
         (partial(np.add, np.zeros(10, np.int64), np.zeros(4, np.int32)), 96),
     ],
 )
-def test_arrays_that_a_normalizer_holds_on_to_are_counted(normalizer, size: int) -> None:
+def test_held_by_counts_the_array_arguments_of_a_normalizer(normalizer, size: int) -> None:
     overhead = held_by(partial(np.add, np.zeros(0, np.int64)))
     arrays = len([each for each in getattr(normalizer, "args", ()) if isinstance(each, np.ndarray)])
     assert held_by(normalizer) == size + overhead * arrays

@@ -1,4 +1,4 @@
-"""Vectors that are made anew in each cycle, kept in little memory."""
+"""Compact storage of per-cycle vectors."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from scheduler.explain.recording.packing import Packed, Packer, pack
     ),
     st.lists(st.tuples(st.integers(0, 599), st.integers(0, 250)), max_size=5),
 )
-def test_it_is_restored_as_it_was(vector: np.ndarray, changes: list[tuple[int, int]]) -> None:
+def test_restores_a_packed_vector_exactly(vector: np.ndarray, changes: list[tuple[int, int]]) -> None:
     ledger = Ledger()
     first = pack(vector.copy(), ledger)
     other = vector.copy()
@@ -37,11 +37,11 @@ def test_it_is_restored_as_it_was(vector: np.ndarray, changes: list[tuple[int, i
 
 
 @pytest.mark.parametrize("values", [[-5, 3], [2**40, 0], [0, 70_000], [-(2**62), 2**62]])
-def test_large_and_negative_numbers_are_kept(values: list[int]) -> None:
+def test_preserves_large_and_negative_numbers(values: list[int]) -> None:
     assert pack(np.array(values, np.int64), Ledger()).restore().tolist() == values
 
 
-def test_a_vector_that_differs_in_a_few_places_takes_little() -> None:
+def test_stores_a_similar_vector_as_a_small_delta() -> None:
     ledger = Ledger()
     vector = np.arange(5000, dtype=np.int64) % 100
     first = pack(vector.copy(), ledger)
@@ -52,14 +52,14 @@ def test_a_vector_that_differs_in_a_few_places_takes_little() -> None:
     assert ledger.bytes - before < 500
 
 
-def test_a_vector_of_one_value_takes_little() -> None:
+def test_stores_a_uniform_vector_in_little_memory() -> None:
     ledger = Ledger()
     _ = pack(np.full(5000, 42, np.int64), ledger)
     assert ledger.bytes < 400 or not ledger.bytes
 
 
 class TestPacker:
-    """Each vector is kept as what differs from one of its like before, as long as that is worth it."""
+    """Each vector is stored as a delta against an earlier one of its kind, as long as that saves memory."""
 
     LIKE = (1, "NodeResourcesFit")
 
@@ -73,25 +73,25 @@ class TestPacker:
     def unlike(number: int) -> np.ndarray:
         return (np.arange(1000, dtype=np.int64) * 7919 + number * 31) % 251
 
-    def test_the_first_of_its_kind_is_kept_whole_and_the_next_as_a_difference(self) -> None:
+    def test_stores_the_first_vector_in_full_and_later_ones_as_deltas(self) -> None:
         packer = Packer(Ledger())
         packed = [packer.pack(self.LIKE, self.nearly(number)) for number in range(3)]
         assert [one.is_base for one in packed] == [True, False, False]
         for number, one in enumerate(packed):
             assert one.restore().tolist() == self.nearly(number).tolist()
 
-    def test_vectors_of_other_shapes_and_plugins_are_not_their_like(self) -> None:
+    def test_does_not_share_bases_across_shapes_or_plugins(self) -> None:
         packer = Packer(Ledger())
         likes = [(1, "Fit"), (2, "Fit"), (1, "Spread")]
         assert all(packer.pack(like, self.nearly(0)).is_base for like in likes)
 
-    def test_one_of_another_length_begins_anew(self) -> None:
-        """Nodes came."""
+    def test_a_vector_of_another_length_becomes_a_new_base(self) -> None:
+        """The length changes when nodes are added."""
         packer = Packer(Ledger())
         packer.pack(self.LIKE, self.nearly(0))
         assert packer.pack(self.LIKE, np.append(self.nearly(1), 5)).is_base
 
-    def test_what_has_no_likeness_is_soon_compared_now_and_then_only(self, monkeypatch: pytest.MonkeyPatch) -> None:
+    def test_compares_only_periodically_after_repeated_misses(self, monkeypatch: pytest.MonkeyPatch) -> None:
         compared = []
         real = Packed.difference
 
@@ -105,7 +105,7 @@ class TestPacker:
             assert packer.pack(self.LIKE, self.unlike(number)).is_base
         assert compared == [1, 2, 3, 16, 32, 48]
 
-    def test_a_likeness_that_comes_back_is_found(self) -> None:
+    def test_resumes_deltas_when_vectors_become_similar_again(self) -> None:
         packer = Packer(Ledger())
         for number in range(10):
             packer.pack(self.LIKE, self.unlike(number))
@@ -113,7 +113,7 @@ class TestPacker:
         assert found[0]
         assert not any(found[8:])
 
-    def test_one_stranger_among_its_like_is_soon_forgotten(self) -> None:
+    def test_recovers_quickly_from_a_single_dissimilar_vector(self) -> None:
         packer = Packer(Ledger())
         for number in range(20):
             packer.pack(self.LIKE, self.unlike(number))
@@ -122,14 +122,14 @@ class TestPacker:
         packer.pack(self.LIKE, self.unlike(0))
         assert [packer.pack(self.LIKE, self.nearly(number)).is_base for number in range(3)] == [True, False, False]
 
-    def test_the_kinds_that_are_remembered_are_limited_and_the_oldest_goes(self) -> None:
+    def test_evicts_the_oldest_base_at_the_limit(self) -> None:
         packer = Packer(Ledger(), limit=2)
         for shape in range(3):
             packer.pack((shape, "Fit"), self.nearly(0))
         assert packer.pack((0, "Fit"), self.nearly(1)).is_base
         assert not packer.pack((2, "Fit"), self.nearly(1)).is_base
 
-    def test_what_is_forgotten_leaves_the_packed_as_they_are(self) -> None:
+    def test_clear_keeps_packed_vectors_restorable(self) -> None:
         packer = Packer(Ledger())
         packed = [packer.pack(self.LIKE, self.nearly(number)) for number in range(2)]
         packer.clear()

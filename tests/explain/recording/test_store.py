@@ -39,7 +39,7 @@ async def some_pods(rig: Recorded, count: int, cpu: str = "1m", first: int = 0) 
 
 
 class TestReading:
-    async def test_the_newest_come_first_page_by_page(self) -> None:
+    async def test_pages_through_attempts_newest_first(self) -> None:
         rig = Recorded()
         await rig.schedule(node("n").capacity(cpu="8"))
         await some_pods(rig, 5)
@@ -50,7 +50,7 @@ class TestReading:
         page = rig.store.recent(2, before=page.before)
         assert ([summary.pod for summary in page.items], page.before) == (["default/p0"], None)
 
-    async def test_they_are_filtered(self) -> None:
+    async def test_filters_attempts_by_pod_node_result_and_plugin(self) -> None:
         rig = Recorded()
         await rig.schedule(node("n").capacity(cpu="1"), pod("small").cpu("1m"), pod("large").cpu("4"))
         assert (
@@ -59,7 +59,7 @@ class TestReading:
         assert rig.told(node="n") == rig.told(result="Scheduled") == rig.told(pod="default/small") == ["small"]
         assert rig.told(plugin="TaintToleration") == []
 
-    async def test_one_is_found_by_its_id_and_the_last_of_a_pod_by_its_name(self) -> None:
+    async def test_finds_an_attempt_by_id_and_the_latest_by_pod_name(self) -> None:
         rig = Recorded()
         await rig.schedule(node("n").capacity(cpu="1"), pod("p").cpu("4"))
         await rig.schedule(node("m").capacity(cpu="8"))
@@ -75,14 +75,14 @@ class TestReading:
         assert rig.store.get(3) is None
         assert rig.store.latest("default", "stranger") is None
 
-    async def test_what_happened_to_it_in_the_queue_is_known_when_it_is_placed(self) -> None:
+    async def test_keeps_the_queue_history_of_a_bound_pod(self) -> None:
         rig = Recorded()
         await rig.schedule(node("n"), pod("p"))
         assert [entry.what for entry in rig.store.history("default", "p")] == ["Added", "Popped", "Bound"]
 
 
 class TestSteps:
-    async def test_all_steps_up_to_the_bound_pod_are_told(self) -> None:
+    async def test_records_all_steps_through_bind(self) -> None:
         rig = Recorded()
         await rig.schedule(node("n"), node("m"), pod("p"))
         view = rig.store.latest("default", "p")
@@ -92,7 +92,7 @@ class TestSteps:
         assert points[-1] == ("Bind", "DefaultBinder")
         assert (view.under_way, view.summary.result, view.incomplete) == (False, "Scheduled", "")
 
-    async def test_a_binding_cycle_that_goes_on_says_so(self) -> None:
+    async def test_marks_an_unfinished_binding_cycle_as_under_way(self) -> None:
         rig = Recorded()
         rig.put(node("n"), pod("p"))
         assert rig.scheduler.schedule_next()
@@ -101,7 +101,7 @@ class TestSteps:
         assert view.under_way
         await rig.scheduler.settle()
 
-    async def test_a_binding_cycle_that_fails_makes_the_attempt_fail(self) -> None:
+    async def test_a_failed_binding_cycle_fails_the_attempt(self) -> None:
         plugin = PreBind("P")
         plugin.answer = error("disk is gone")
         rig = Recorded(plugin)
@@ -113,7 +113,7 @@ class TestSteps:
         assert "disk is gone" in view.summary.message
         assert [(step.plugin, step.code) for step in view.steps if step.point == "PreBind"] == [("P", "Error")]
 
-    async def test_the_wait_for_permission_is_a_step(self) -> None:
+    async def test_records_the_permit_wait_as_a_step(self) -> None:
         plugin = Permit("G")
         plugin.answer = Status(Code.WAIT), 60.0
         rig = Recorded(plugin)
@@ -129,7 +129,7 @@ class TestSteps:
         assert [(s.code, s.error) for s in view.steps if s.point == "WaitOnPermit"] == [("Unschedulable", "not today")]
         assert view.summary.result == "Unschedulable"
 
-    async def test_preemption_tells_its_victims_and_alternatives(self) -> None:
+    async def test_records_preemption_victims_and_candidates(self) -> None:
         rig = Recorded()
         await rig.schedule(node("n").capacity(cpu="1"), node("m").capacity(cpu="1"))
         await rig.schedule(pod("a").cpu("1"), pod("b").cpu("1"))
@@ -143,7 +143,7 @@ class TestSteps:
 
 
 class TestBounds:
-    async def test_the_oldest_go_when_there_are_too_many(self) -> None:
+    async def test_evicts_the_oldest_records_at_the_count_limit(self) -> None:
         rig = Recorded(limit=3)
         await rig.schedule(node("n").capacity(cpu="8"))
         await some_pods(rig, 5)
@@ -151,7 +151,7 @@ class TestBounds:
         assert rig.store.get(1) is None
         assert rig.store.latest("default", "p0") is None
 
-    async def test_the_last_attempt_of_a_waiting_pod_stays_whole(self) -> None:
+    async def test_keeps_the_last_attempt_of_a_pending_pod_in_full(self) -> None:
         rig = Recorded(limit=3)
         await rig.schedule(node("n").capacity(cpu="8"), pod("huge").cpu("100"))
         await some_pods(rig, 20)
@@ -161,7 +161,7 @@ class TestBounds:
         assert rig.store.get(view.summary.id) == view
         assert (rig.told()[-1], len(rig.store)) == ("huge", 4)
 
-    async def test_until_it_is_tried_again(self) -> None:
+    async def test_replaces_the_kept_attempt_when_the_pod_is_retried(self) -> None:
         rig = Recorded(limit=3)
         await rig.schedule(node("n").capacity(cpu="8"), pod("huge").cpu("100"))
         await some_pods(rig, 20)
@@ -171,7 +171,7 @@ class TestBounds:
         assert len(rig.store) == 3
         assert rig.told(pod="huge") == ["huge"]
 
-    async def test_or_goes(self) -> None:
+    async def test_evicts_the_kept_attempt_after_the_pod_is_deleted(self) -> None:
         rig = Recorded(limit=3)
         huge = pod("huge").cpu("100")
         await rig.schedule(node("n").capacity(cpu="8"), huge, pod("too").cpu("100"))
@@ -183,7 +183,7 @@ class TestBounds:
         assert rig.store.latest("default", "huge") is None
         assert rig.store.latest("default", "too") is not None
 
-    async def test_where_memory_runs_out_older_ones_lose_nodes_and_scores_first(self) -> None:
+    async def test_strips_the_oldest_records_first_at_the_memory_limit(self) -> None:
         rig = Recorded(max_bytes=60_000)
         await rig.schedule(*(node(f"n{number}").capacity(cpu="8") for number in range(50)))
         await some_pods(rig, 40)
@@ -196,7 +196,7 @@ class TestBounds:
         assert first.steps
         assert (last.incomplete, len(last.feasible.names)) == ("", 50)
 
-    async def test_and_go_when_that_is_not_enough(self) -> None:
+    async def test_evicts_records_if_stripping_is_not_enough(self) -> None:
         rig = Recorded(max_bytes=20_000)
         await rig.schedule(node("n").capacity(cpu="8"))
         await some_pods(rig, 100)
@@ -204,19 +204,19 @@ class TestBounds:
         assert 3 <= len(rig.store) < 20
         assert rig.told()[0] == "p99"
 
-    async def test_a_profile_that_was_replaced_is_not_kept_alive_but_its_records_are_good(self) -> None:
+    async def test_releases_a_replaced_profile_and_keeps_its_records_readable(self) -> None:
         rig = Recorded()
         await rig.schedule(node("n").capacity(cpu="8"), node("m").capacity(cpu="8"), pod("p").cpu("1"))
         before = rig.store.get(1)
         profile = rig.scheduler.profiles["default-scheduler"]
-        profile.remake = None  # the twin has the same plugins, and nothing remembered
+        profile.remake = None  # the copy has the same plugins and empty caches
         rig.scheduler.change_profile(profile.on(rig.state))
         await rig.schedule(pod("q").cpu("1"))
         assert rig.store.get(1) == before
 
     @pytest.mark.parametrize("nodes", [20, 1000])
-    async def test_the_memory_told_is_the_memory_taken(self, nodes: int) -> None:
-        """As tracemalloc measures what is freed with the store, within a third."""
+    async def test_reported_memory_matches_allocated_memory(self, nodes: int) -> None:
+        """The reported size is within a third of what tracemalloc sees freed with the store."""
         rig = Recorded()
         await rig.schedule(*(node(f"n{number}").capacity(cpu="64") for number in range(nodes)))
         tracemalloc.start()
@@ -238,13 +238,13 @@ class TestBounds:
 
 
 def forget(store: RecordStore) -> None:
-    """Let all records go."""
+    """Evict all records."""
     while store._ring:
         store._evict()
     store._packer.clear()
 
 
-async def test_users_plugins_are_recorded_as_well() -> None:
+async def test_records_out_of_tree_plugins() -> None:
     plugin = Filter("F")
     plugin.answer = {"n": unschedulable("not here")}
     rig = Recorded(plugin)

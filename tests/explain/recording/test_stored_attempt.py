@@ -1,4 +1,4 @@
-"""One attempt as it is kept: what is known of it at once, and what its binding cycle tells later."""
+"""A stored attempt: the decision, and what its binding cycle adds later."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ NOW = 1_767_225_600.0
 
 
 class Keeper:
-    """A journal that makes a record of each attempt and keeps them all."""
+    """A journal that stores a record of every attempt."""
 
     def __init__(self) -> None:
         self.ledger = Ledger()
@@ -53,7 +53,7 @@ def small(name: str) -> NodeBuilder:
     return node(name).capacity(cpu="2", pods="10")
 
 
-async def test_a_pod_that_was_placed() -> None:
+async def test_summarizes_a_placed_pod() -> None:
     (record,) = await recorded(small("a"), small("b"), pod("p").uid("u").cpu("1"))
     summary = record.summary()
     assert (summary.id, summary.pod, summary.uid, summary.attempt) == (1, "default/p", "u", 1)
@@ -62,7 +62,7 @@ async def test_a_pod_that_was_placed() -> None:
     assert (summary.nodes, summary.evaluated, summary.feasible) == (2, 2, 2)
 
 
-async def test_its_time_is_when_the_pod_was_taken_up() -> None:
+async def test_the_time_is_the_start_of_the_attempt() -> None:
     keeper = Keeper()
     rig = Rig(journal=keeper)
     rig.put(small("a"), pod("p"))
@@ -73,7 +73,7 @@ async def test_its_time_is_when_the_pod_was_taken_up() -> None:
     assert record.summary().time == "2025-12-31T23:59:58.000000Z"
 
 
-async def test_a_pod_that_found_no_node() -> None:
+async def test_summarizes_an_unschedulable_pod() -> None:
     (record,) = await recorded(small("a"), pod("p").cpu("9"))
     assert (record.result, record.node, record.feasible) == ("Unschedulable", "", 0)
     assert record.message.startswith("0/1 nodes are available: 1 Insufficient cpu.")
@@ -81,37 +81,37 @@ async def test_a_pod_that_found_no_node() -> None:
     assert not record.was_rejected_by("TaintToleration")
 
 
-async def test_a_pod_that_was_refused_before_any_node_was_looked_at() -> None:
+async def test_summarizes_a_pre_filter_rejection() -> None:
     (record,) = await recorded(small("a"), pod("p").volume("v", persistentVolumeClaim={"claimName": "none"}))
     assert (record.result, record.evaluated, record.feasible) == ("Unschedulable", 0, 0)
     assert record.was_rejected_by("VolumeBinding") or record.was_rejected_by("VolumeRestrictions")
 
 
 class TestBindingCycle:
-    """It goes on after the record was made, and says by itself how it ends."""
+    """The binding cycle continues after the record is made, and its outcome shows in the record."""
 
     async def begun(self) -> Record:
         (record,) = await recorded(small("a"), pod("p"))
         return record
 
-    async def test_while_it_is_under_way_the_attempt_counts_as_a_success(self) -> None:
+    async def test_an_unfinished_attempt_counts_as_scheduled(self) -> None:
         record = await self.begun()
         record.trace.ended = False
         assert record.result == "Scheduled"
         assert record.view().under_way
 
     @pytest.mark.parametrize(("turned_down", "result"), [(True, "Unschedulable"), (False, "Error")])
-    async def test_its_failure_is_the_attempts(self, turned_down: bool, result: str) -> None:
+    async def test_a_binding_failure_becomes_the_result(self, turned_down: bool, result: str) -> None:
         record = await self.begun()
         record.trace.failure = (turned_down, "the server said no")
         assert (record.result, record.message) == (result, "the server said no")
         assert record.summary().result == result
 
-    async def test_its_steps_are_shown_in_their_order(self) -> None:
+    async def test_lists_steps_in_order(self) -> None:
         points = [step.point for step in (await self.begun()).view().steps]
         assert points == ["Reserve", "Bind"]
 
-    async def test_whom_a_step_was_refused_by_is_among_those_who_turned_the_pod_down(self) -> None:
+    async def test_a_plugin_that_fails_a_step_counts_as_rejecting_the_pod(self) -> None:
         record = await self.begun()
         record.trace = Trace()
         record.trace.step("Permit", 0.1, Code.SUCCESS, "Doorman")
@@ -121,11 +121,11 @@ class TestBindingCycle:
 
 
 class TestMemory:
-    async def test_what_it_takes_grows_with_what_is_told(self) -> None:
+    async def test_size_includes_the_failure_message(self) -> None:
         placed, refused = await recorded(small("a"), pod("p").cpu("1").priority(1), pod("q").cpu("9"))
         assert refused.bytes - placed.bytes >= len(refused.message)
 
-    async def test_victims_take_some_too(self) -> None:
+    async def test_size_includes_the_victims(self) -> None:
         def full(*sizes: str) -> list[PodBuilder]:
             return [pod(f"low{place}").uid(f"low{place}").on("a").cpu(size) for place, size in enumerate(sizes)]
 
@@ -133,7 +133,7 @@ class TestMemory:
         two = (await recorded(small("a"), *full("1", "1"), pod("high").cpu("2").priority(9)))[0]
         assert two.bytes > one.bytes
 
-    async def test_without_its_details_the_nodes_are_gone_and_said_to_be(self) -> None:
+    async def test_a_stripped_record_has_no_nodes_and_is_marked_incomplete(self) -> None:
         (record,) = await recorded(small("a"), pod("p"))
         whole = record.view()
         assert (whole.feasible.names, whole.incomplete) == (("a",), "")
@@ -143,13 +143,13 @@ class TestMemory:
         assert bare.summary == whole.summary
         assert bare.steps == whole.steps
 
-    async def test_an_attempt_that_never_had_any_is_complete(self) -> None:
+    async def test_a_record_that_never_had_details_is_complete(self) -> None:
         (record,) = await recorded(small("a"), pod("p"))
         record.details = None
         assert record.view().incomplete == ""
 
 
-async def test_victims_are_kept() -> None:
+async def test_stores_preemption_victims() -> None:
     records = await recorded(
         small("a"),
         pod("low").uid("low").on("a").cpu("2").priority(0),
@@ -161,7 +161,7 @@ async def test_victims_are_kept() -> None:
     assert records[0].summary().nominated_node == "a"
 
 
-async def test_a_failure_without_a_decision_leaves_the_numbers_at_nothing() -> None:
+async def test_a_failure_without_a_decision_has_zero_node_counts() -> None:
     keeper = Keeper()
     rig = Rig(journal=keeper)
     rig.put(small("a"), pod("p"))

@@ -1,4 +1,4 @@
-"""A record restores a decision to the last point, whatever has become of the cluster since."""
+"""A record restores its decision exactly, however the cluster has changed since."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ HOST = "kubernetes.io/hostname"
 
 
 class Twice:
-    """A scheduler whose decisions are looked at as they fall, and recorded besides."""
+    """A scheduler that both records each decision and takes its live view for comparison."""
 
     def __init__(self, percentage: int = 100, **limits: Any) -> None:
         self.store = RecordStore(**limits)
@@ -39,7 +39,7 @@ class Twice:
         self.store.watch(self.rig.scheduler)
 
     def attempted(self, attempt: Attempted) -> None:
-        """As the journal."""
+        """Receive an attempt, as the scheduler's journal."""
         self.store.attempted(attempt)
         number = self.store.recent(1).items[0].id
         if self._last is not None and self._last[0] is attempt.decision:
@@ -52,7 +52,7 @@ class Twice:
         decision.scores = []
 
     def compare(self) -> None:
-        """Every record against what was seen."""
+        """Compare every record with the live view of its decision."""
         for number, seen in self.seen.items():
             kept = self.store.get(number)
             assert kept is not None
@@ -67,7 +67,7 @@ class Twice:
 
 
 def _by_name(view: View) -> Any:
-    """The feasible nodes with all that is known of each; those that tie are in no order."""
+    """Return the feasible nodes with all their scores, ignoring the order of ties."""
     feasible = view.feasible
     return {
         name: (
@@ -113,7 +113,7 @@ step = st.one_of(
 
 
 async def play(twice: Twice, steps: list[tuple[str, int, int]]) -> None:
-    """Let the cluster live through some steps."""
+    """Apply the steps to the cluster."""
     rig = twice.rig
     names: list[PodBuilder] = []
     nodes: set[int] = set()
@@ -140,7 +140,7 @@ async def play(twice: Twice, steps: list[tuple[str, int, int]]) -> None:
 
 @settings(max_examples=25, suppress_health_check=[HealthCheck.too_slow])
 @given(st.lists(step, min_size=5, max_size=40), st.sampled_from([100, 30]))
-async def test_records_restore_what_every_plugin_said_of_every_node(
+async def test_records_restore_every_plugin_result_for_every_node(
     steps: list[tuple[str, int, int]], percentage: int
 ) -> None:
     twice = Twice(percentage)
@@ -149,8 +149,8 @@ async def test_records_restore_what_every_plugin_said_of_every_node(
 
 
 @pytest.mark.parametrize("template", range(len(PODS)))
-async def test_long_histories_of_one_template(template: int) -> None:
-    """Longer than the distance between two copies of a vector, on more nodes than differences begin to pay for."""
+async def test_restores_long_histories_of_one_template(template: int) -> None:
+    """The history outlasts the interval between full copies of a vector, and there are enough nodes for deltas."""
     twice = Twice()
     twice.rig.put(*(a_node(number, number % 3) for number in range(300)))
     for number in range(200):

@@ -1,4 +1,4 @@
-"""How long ago, and how long until."""
+"""Formatting relative times and durations."""
 
 from __future__ import annotations
 
@@ -25,11 +25,11 @@ NOW = "2026-01-02T03:04:05Z"
         (-5, "0s"),
     ],
 )
-def test_a_span_has_two_units_where_the_smaller_one_matters(seconds, text):
+def test_span_uses_at_most_two_units(seconds, text):
     assert span(seconds) == text
 
 
-def test_ages_are_between_two_times_whatever_their_fractions():
+def test_age_accepts_fractional_seconds_and_an_empty_time():
     assert age("2026-01-02T03:03:05.250000Z", NOW) == "1m"
     assert age("", NOW) == ""
 
@@ -37,10 +37,10 @@ def test_ages_are_between_two_times_whatever_their_fractions():
 @pytest.mark.parametrize(
     ("when", "text"), [("2026-01-02T03:04:10Z", "in 5s"), (NOW, "now"), ("2026-01-02T03:04:00Z", "now"), ("", "")]
 )
-def test_what_is_to_come(when, text):
+def test_formats_the_time_until_a_timestamp(when, text):
     assert until(when, NOW) == text
 
 
 @pytest.mark.parametrize(("seconds", "text"), [(0.00035, "350µs"), (0.0123, "12.3ms"), (1.254, "1.25s")])
-def test_short_durations(seconds, text):
+def test_formats_short_durations(seconds, text):
     assert took(seconds) == text

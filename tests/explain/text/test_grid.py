@@ -24,7 +24,7 @@ def plain(*parts: Part) -> str:
 
 
 class TestPipe:
-    def test_columns_are_as_wide_as_they_must_be_and_numbers_stand_right(self) -> None:
+    def test_sizes_columns_to_fit_and_right_aligns_numbers(self) -> None:
         assert plain(GRID) == "NAME          N\nlong-name     1\nx           100\n"
 
     def test_no_line_ends_in_spaces(self) -> None:
@@ -33,13 +33,13 @@ class TestPipe:
     def test_lines_are_never_wrapped(self) -> None:
         assert plain(Styled("word " * 1000)).count("\n") == 1
 
-    def test_styles_leave_no_trace(self) -> None:
+    def test_omits_styles(self) -> None:
         assert plain(Styled("text", "bold red")) == "text\n"
 
     def test_only_outer_newlines_break_lines(self) -> None:
         assert plain(Styled("\na\nb")) == "\na\\nb\n"
 
-    def test_brackets_and_braces_are_just_text(self) -> None:
+    def test_prints_brackets_and_braces_literally(self) -> None:
         assert plain(Grid(("[red]", "{0}"), [("[/red]", "{}")])) == "[red]    {0}\n[/red]   {}\n"
 
 
@@ -50,19 +50,19 @@ class TestTerminal:
         monkeypatch.setenv("COLUMNS", "40")
         monkeypatch.delenv("NO_COLOR", raising=False)
 
-    def test_colours(self) -> None:
+    def test_prints_colours(self) -> None:
         stream = Terminal()
         show(stream, [Styled("text", "red")])
         assert stream.getvalue() == "\x1b[31mtext\x1b[0m\n"
 
-    def test_long_cells_are_folded_into_the_window(self) -> None:
+    def test_wraps_long_cells_to_the_terminal_width(self) -> None:
         stream = Terminal()
         show(stream, [Grid(("A", "B"), [("x", "word " * 30)])])
         lines = re.sub(r"\x1b\[[0-9;]*m", "", stream.getvalue()).splitlines()
         assert len(lines) > 3
         assert max(map(len, lines)) <= 40
 
-    def test_brackets_are_just_text(self) -> None:
+    def test_prints_brackets_literally(self) -> None:
         stream = Terminal()
         show(stream, [Styled("[red]"), Grid(("A",), [("[/red]",)])])
         assert "[red]" in stream.getvalue()

@@ -1,4 +1,4 @@
-"""A node, for people."""
+"""Rendering a node."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ NODES = NodesView(
 )  # fmt: skip
 
 
-def test_what_is_taken_of_what_there_is():
+def test_shows_requested_and_allocatable_resources():
     lines = text(node_parts(NodePods(name="a", pods=("shop/web-1", "shop/web-2")), NODES)).splitlines()
     assert lines[0] == "a in z1"
     assert [line.split() for line in lines[2:5]] == [
@@ -27,7 +27,7 @@ def test_what_is_taken_of_what_there_is():
     assert lines[-3:] == ["2 pods", "  shop/web-1", "  shop/web-2"]
 
 
-def test_what_keeps_pods_off_is_said():
+def test_shows_taints_and_cordoning():
     shown = text(node_parts(NodePods(name="b", pods=()), NODES))
     assert shown.startswith("b, cordoned\ntaints: dedicated=gpu:NoSchedule\n")
     assert "example.com/gpu           1     4     25%" in shown
@@ -45,5 +45,5 @@ def test_what_keeps_pods_off_is_said():
         ("example.com/gpu", 3, "3"),
     ],
 )
-def test_amounts_are_written_as_people_do(resource, value, written):
+def test_formats_amounts_as_quantities(resource, value, written):
     assert amount(resource, value) == written

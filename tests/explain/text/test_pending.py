@@ -1,4 +1,4 @@
-"""The waiting pods, for people."""
+"""Rendering pending pods."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ PENDING = Pending(
 )
 
 
-def test_a_line_a_group_says_how_many_whose_since_when_and_what_comes_next():
+def test_each_group_row_shows_count_owner_age_and_next_retry():
     lines = text(waiting(PENDING)).splitlines()
     assert lines[0] == "5 pods are waiting: 4 unschedulable, 1 gated"
     assert [line.split() for line in lines[2:4]] == [
@@ -41,7 +41,7 @@ def test_a_line_a_group_says_how_many_whose_since_when_and_what_comes_next():
     assert "lab/job: 0/3 nodes are available" in text(waiting(PENDING))
 
 
-def test_no_pods_is_said_too():
+def test_reports_that_no_pods_are_pending():
     assert text(waiting(Pending(time=NOW, total=0, queues={}, groups=()))) == "No pods are waiting.\n"
 
 
@@ -49,6 +49,6 @@ def test_no_pods_is_said_too():
     ("namespace", "total", "queues"),
     [("shop", 4, {"unschedulable": 4}), ("lab", 1, {"gated": 1}), ("none", 0, {})],
 )
-def test_one_namespace_can_be_picked_out(namespace, total, queues):
+def test_filters_by_namespace(namespace, total, queues):
     found = of_namespace(PENDING, namespace)
     assert (found.total, found.queues, len(found.groups)) == (total, queues, int(total > 0))

@@ -1,4 +1,4 @@
-"""Why a pod is where it is, in words and numbers."""
+"""Rendering a placement."""
 
 from __future__ import annotations
 
@@ -35,30 +35,30 @@ def scored(*totals, names="abcd", ties=(), node="a", **changes):
 
 
 class TestSentence:
-    def test_the_margin_is_made_of_the_plugins_that_differ_the_largest_first(self):
+    def test_breaks_down_the_lead_by_plugin_largest_first(self):
         assert line(DECISION) == (
             "shop/web-1 is on a: 187 points, 57 more than b, the next best (2 of 3 nodes fit): "
             "ImageLocality +30, TaintToleration +30, NodeResourcesFit -3"
         )
 
-    def test_a_draw_is_called_one(self):
+    def test_describes_a_tie(self):
         assert "9 points, as many as b, chosen at random (2 of 5" in line(scored(9, 9, ties=("a", "b")))
         tied = ("a", "b", "c", "d", "e", "f")
         assert "as many as b, c, d and 2 more" in line(scored(9, 9, 9, 9, 9, 9, names="abcdef", ties=tied))
         assert "as many as b and c, chosen at random" in line(scored(9, 9, 9, ties=("a", "b", "c")))
 
-    def test_the_only_node_needs_no_points(self):
+    def test_omits_points_for_the_only_feasible_node(self):
         only = replace(scored(0), feasible=Feasible(names=("a",)))
         assert line(only) == "shop/web-1 is on a: the only node that fits (1 of 5 nodes fit)"
 
-    def test_nodes_that_nobody_looked_at_are_told_of(self):
+    def test_counts_nodes_that_were_not_evaluated(self):
         assert "(2 of 5 nodes fit, 3 not evaluated)" in line(scored(9, 8, not_evaluated=3))
 
-    def test_a_node_kept_by_preemption_may_have_fewer_points(self):
+    def test_a_nominated_node_may_score_below_the_best(self):
         kept = scored(9, 5, node="b", nominated_path=True)
         assert line(kept).startswith("shop/web-1 is on b, its nominated node: 5 points, 4 less than a")
 
-    def test_of_a_decision_that_is_not_taken_it_says_would(self):
+    def test_says_would_go_to_for_an_evaluation(self):
         evaluated = scored(9, 8)
         evaluated = replace(evaluated, summary=replace(evaluated.summary, id=0))
         assert line(evaluated).startswith("shop/web-1 would go to a: 9 points, 1 more than b")
@@ -81,7 +81,7 @@ def test_the_points_of_the_plugins_add_up_to_the_lead():
     assert sum(part.points for part in standing.parts) == standing.lead == 57
 
 
-def test_long_names_of_nodes_become_letters_so_that_the_table_stays_narrow():
+def test_replaces_long_node_names_with_letters():
     names = ("ip-10-0-1-2.eu-west-1.internal", "ip-10-0-1-3.eu-west-1.internal")
     long = scored(9, 8, names=names, node=names[0])
     lines = shown(long).splitlines()
@@ -90,7 +90,7 @@ def test_long_names_of_nodes_become_letters_so_that_the_table_stays_narrow():
     assert max(map(len, lines[1:])) <= 80
 
 
-def test_a_node_that_was_asked_for_is_compared_or_its_refusal_told():
+def test_compares_a_requested_node_or_explains_its_absence():
     decision = replace(scored(9, 8, 7), rejected=DECISION.rejected)
     lines = shown(decision, "c", "b", "x").splitlines()
     assert lines[1].split() == ["PLUGIN", "WEIGHT", "a", "b", "a-b", "c", "a-c"]
@@ -100,14 +100,14 @@ def test_a_node_that_was_asked_for_is_compared_or_its_refusal_told():
     assert "c was rejected by NodeName: no" in refused
 
 
-def test_plugins_that_gave_nothing_are_named_but_have_no_line():
+def test_lists_plugins_that_scored_zero_below_the_table():
     silent = ScoreColumn(plugin="ImageLocality", weight=1, raw=(0, 0), normalized=(0, 0), weighted=(0, 0))
     feasible = scored(9, 8).feasible
     decision = replace(scored(9, 8), feasible=replace(feasible, columns=(*feasible.columns, silent)))
     assert "0 for all of these: ImageLocality" in shown(decision)
 
 
-def test_words_for_the_points_are_shown_where_the_scheduler_has_them():
+def test_shows_the_cause_of_each_difference_if_known():
     (standing,) = comparisons(DECISION)
     parts = tuple(replace(part, words=f"since {part.plugin}") for part in standing.parts)
     table = text(placement(DECISION, [replace(standing, parts=parts)])).splitlines()

@@ -1,4 +1,4 @@
-"""What preemption would come to, for a terminal."""
+"""Rendering a preemption dry run."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from tests.fakes.decisions import PREEMPTION
 NOW = "2026-01-02T04:04:05Z"
 
 
-def test_the_nodes_that_were_compared_are_listed_with_what_they_cost_more() -> None:
+def test_lists_candidate_nodes_and_why_they_rank_lower() -> None:
     assert text(parts(PREEMPTION, NOW)).splitlines() == [
         "Preemption would help now: it would evict shop/idle (priority 0) from a.",
         "NODE   WOULD EVICT                         PRIORITY   PDB   SINCE   WORSE BY",
@@ -29,6 +29,6 @@ def test_a_single_node_needs_no_table() -> None:
     assert len(parts(alone, NOW)) == 2
 
 
-def test_where_it_would_not_help_there_is_only_the_reason() -> None:
+def test_shows_only_the_reason_if_preemption_would_not_help() -> None:
     never = replace(PREEMPTION, helps=False, sentence="Preemption is not for it", candidates=(), not_asked=())
     assert text(parts(never, NOW)) == "Preemption is not for it.\n"

@@ -1,4 +1,4 @@
-"""Decisions as tables for people."""
+"""Rendering decisions as tables."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def plain(*parts: Part) -> list[str]:
 
 
 def record(**nodes: tuple[int, int, int]) -> DecisionRecord:
-    """A decision between nodes with scores of Taints, Fit and Images."""
+    """Return a decision record whose nodes have these scores for Taints, Fit and Images."""
     feasible = {
         name: NodeScore(sum(parts), dict(zip(("Taints", "Fit", "Images"), parts, strict=True)))
         for name, parts in nodes.items()
@@ -25,7 +25,7 @@ def record(**nodes: tuple[int, int, int]) -> DecisionRecord:
 
 
 class TestPlacements:
-    def test_one_line_a_pod(self) -> None:
+    def test_prints_one_row_per_pod(self) -> None:
         rows = [("default/a", "n1", "Scheduled", ""), ("default/long", "-", "Unschedulable", "0/1 nodes are available")]
         assert plain(table.placements(rows)) == [
             "POD            NODE   STATUS          MESSAGE",
@@ -35,7 +35,7 @@ class TestPlacements:
 
 
 class TestScores:
-    def test_nodes_side_by_side_the_best_first(self) -> None:
+    def test_shows_nodes_side_by_side_best_first(self) -> None:
         assert plain(*table.scores(record(a=(300, 40, 0), b=(0, 97, 0)), chosen="a")) == [
             "PLUGIN     a    b",
             "Taints   300    0",
@@ -45,19 +45,19 @@ class TestScores:
             "0 for all: Images, Spread",
         ]
 
-    def test_the_chosen_one_of_equals_comes_first(self) -> None:
+    def test_the_chosen_node_is_first_among_ties(self) -> None:
         lines = plain(*table.scores(record(a=(1, 1, 1), b=(1, 1, 1)), chosen="b"))
         assert lines[0].split() == ["PLUGIN", "b", "a"]
         assert "b and a tie, so one of the best was chosen at random" in lines
 
-    def test_only_so_many_nodes_are_shown(self) -> None:
+    def test_limits_the_number_of_nodes(self) -> None:
         lines = plain(*table.scores(record(a=(3, 0, 0), b=(2, 0, 0), c=(1, 0, 0)), limit=2))
         assert lines[0].split() == ["PLUGIN", "a", "b"]
         assert "and 1 more node that fits" in lines
         lines = plain(*table.scores(record(a=(3, 0, 0), b=(2, 0, 0), c=(1, 0, 0)), limit=1))
         assert "and 2 more nodes that fit" in lines
 
-    def test_a_single_node_had_nothing_to_win_against(self) -> None:
+    def test_a_single_feasible_node_has_no_comparison(self) -> None:
         only = DecisionRecord(feasible={"a": NodeScore(300, {"Taints": 300})}, score_skipped=True)
         assert plain(*table.scores(only, chosen="a")) == [
             "PLUGIN     a",
@@ -68,7 +68,7 @@ class TestScores:
 
 
 class TestRejections:
-    def test_nodes_are_grouped_by_plugin_and_reason_the_largest_group_first(self) -> None:
+    def test_groups_nodes_by_plugin_and_reason_largest_first(self) -> None:
         cpu = NodeRejection("NodeResourcesFit", "Unschedulable", ("Insufficient cpu",))
         both = NodeRejection("NodeResourcesFit", "Unschedulable", ("Insufficient cpu", "Too many pods"))
         assert plain(table.rejections({"n3": cpu, "n1": cpu, "n2": both})) == [
@@ -77,7 +77,7 @@ class TestRejections:
             "    1   NodeResourcesFit   Insufficient cpu, Too many pods   n2",
         ]
 
-    def test_of_a_large_group_some_nodes_are_named(self) -> None:
+    def test_limits_the_node_names_of_a_large_group(self) -> None:
         cpu = NodeRejection("Fit", "Unschedulable", ("no",))
         lines = plain(table.rejections({f"n{i}": cpu for i in range(5)}, names=2))
         assert lines[1].endswith("n0, n1, and 3 more")

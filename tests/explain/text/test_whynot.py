@@ -1,4 +1,4 @@
-"""The five situations that people ask about most, as they read the answer."""
+"""The rendered explanations of five common reasons why a pod is pending."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ HOST = "kubernetes.io/hostname"
 
 
 def printed(cluster: Cluster, waiting: Any, *, table: bool = True) -> str:
-    """What a pipe gets."""
+    """Return the output as written to a pipe."""
     return shown(cluster.why_not(waiting), table=table)
 
 
@@ -36,7 +36,7 @@ def text(lines: str) -> str:
 
 
 def filled(*names: str, cpu: str, priority: int = 0) -> Sequence[Any]:
-    """A pod on each of these nodes."""
+    """Return a pod for each of these nodes."""
     return [pod(f"on-{name}").cpu(cpu).memory("1Gi").priority(priority).on(name) for name in names]
 
 
@@ -194,11 +194,11 @@ def test_sentences_only() -> None:
     )
 
 
-def test_what_was_not_tried_is_told() -> None:
+def test_lists_what_was_not_tried() -> None:
     answer = WhyNot(sentence="no", not_tried=("extenders were not called",))
     assert shown(answer) == "no.\n\nThere is nothing to try\n  (extenders were not called)\n"
 
 
-def test_how_much_was_tried_in_vain() -> None:
+def test_counts_the_changes_tried_if_none_helps() -> None:
     assert shown(WhyNot(sentence="no", tried=1)).endswith("None of the changes tried would help (1 change)\n")
     assert shown(WhyNot(sentence="no", tried=3)).endswith("None of the changes tried would help (3 changes)\n")

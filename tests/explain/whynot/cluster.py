@@ -1,4 +1,4 @@
-"""A cluster to ask why not, and the same cluster with a change applied to its manifests."""
+"""A test cluster for explanations, which can also be simulated with a suggested change applied to its manifests."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ GATES = FeatureGates()
 
 
 class Cluster:
-    """Nodes, assigned pods and other objects; builders or what they build."""
+    """A cluster of nodes, assigned pods and other objects, each given as a builder or a built object."""
 
     def __init__(self, nodes: Sequence[Any], pods: Sequence[Any] = (), objects: Sequence[Any] = ()) -> None:
         self.nodes: list[Node] = [item.build() if hasattr(item, "build") else item for item in nodes]
@@ -49,11 +49,11 @@ class Cluster:
         self.profile: Profile = profiles["default-scheduler"]
 
     def info(self, pod: Any) -> PodInfo:
-        """The record of a pod that waits."""
+        """Return the cached record of a pending pod."""
         return info(pod, self.state)
 
     def why_not(self, pod: Any) -> WhyNot:
-        """The answer for a pod that fits nowhere, which is the same once it was sent to somebody."""
+        """Return the explanation of an unschedulable pod, and assert that it survives serialization."""
         answer = explain(self.state, self.profile, self.info(pod))
         assert answer is not None
         assert not [note for note in answer.not_tried if "explainer" in note]
@@ -61,14 +61,14 @@ class Cluster:
         return answer
 
     def found(self, pod: Any) -> list[Found]:
-        """What was found to help, as changes."""
+        """Return the changes that the search verified."""
         verifier = Verifier(self.state, self.profile, self.info(pod))
         found = in_one_go(search(verifier, 6))
         assert not verifier.errors
         return found
 
     async def placed(self, pod: Pod, change: Suggestion) -> PodDecision:
-        """What becomes of the pod in the ordinary simulation of this cluster with the change applied."""
+        """Simulate this cluster with the change applied, and return the pod's decision."""
         gone = set() if change.evicts else {old.uid for old in change.gone}
         others = {(kind, item.metadata.namespace, item.metadata.name) for kind, item in change.objects}
         objects: list[Any] = [
@@ -90,11 +90,11 @@ class Cluster:
 
 
 def _there(pod: PodInfo) -> Pod:
-    """A pod that comes with a change, on its node."""
+    """Return the manifest of a pod that a change adds, assigned to its node."""
     known = whole(pod)
     return replace(known, spec=replace(known.spec, node_name=pod.node_name))
 
 
 def same(node: Node) -> Node:
-    """The node as it is."""
+    """Return the node unchanged."""
     return replace(node)

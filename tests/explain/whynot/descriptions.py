@@ -30,7 +30,7 @@ def surveyed(waits: Any, nodes: list[Any], pods: list[Any], objects: list[Any]) 
 
 
 def said(waits: Any, *nodes: Any, pods: list[Any] | None = None, objects: list[Any] | None = None) -> dict[str, str]:
-    """What is said of each node, by its name."""
+    """Return the description of each node's rejection, by node name."""
     survey = surveyed(waits, list(nodes), pods or [], objects or [])
     return {
         survey.state.nodes.name(row): words.one
@@ -45,7 +45,7 @@ WITH_CLAIM = NEW.set("spec.volumes", uses("data"))
 
 
 def score_difference(cluster: Cluster, waiting: Any, plugin: str, raw: tuple[int, int] = (0, 0)) -> str:
-    """The difference between nodes a and b."""
+    """Return the description of the score difference between nodes a and b."""
     return Differences(cluster.state, cluster.profile, cluster.info(waiting))(plugin, "a", "b", raw)
 
 

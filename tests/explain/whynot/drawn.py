@@ -1,4 +1,4 @@
-"""Small clusters with a pod that waits, drawn by chance, and all that decisions read of a state."""
+"""Random small clusters with a pending pod, and a snapshot of all the state that decisions read."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ def waiting(draw: st.DrawFn) -> Any:
 
 @st.composite
 def bound(draw: st.DrawFn) -> list[Any]:
-    """The pod's claim with its volume, which is in a zone."""
+    """Return the pod's claim and its zonal volume."""
     zone = draw(st.sampled_from(ZONES))
     where: dict[str, Any] = {"nodeAffinity": affinity(ZONE, zone)} if draw(st.booleans()) else {"labels": {ZONE: zone}}
     return [volume("pv", reserved="data", phase="Bound", **where), claim("data", volume="pv", phase="Bound")]
@@ -79,14 +79,14 @@ def bound(draw: st.DrawFn) -> list[Any]:
 
 @st.composite
 def unbound(draw: st.DrawFn) -> list[Any]:
-    """The claim without a volume, which it should have by now; its class may be missing."""
+    """Return an unbound claim that should bind immediately. Its StorageClass may be missing."""
     name = draw(st.sampled_from(["fast", ""]))
     return [claim("data", name), *([storage_class("fast", mode="Immediate")] if draw(st.booleans()) else [])]
 
 
 @st.composite
 def delayed(draw: st.DrawFn, nodes: list[str]) -> list[Any]:
-    """The claim, which follows the pod to where there is room."""
+    """Return a claim that waits for its first consumer."""
     objects: list[Any] = [claim("data", size="10Gi"), storage_class(), csi_driver(capacity=True)]
     for number in range(draw(st.integers(0, 3))):
         free = draw(st.sampled_from(["0", "3Gi", "20Gi"]))
@@ -97,7 +97,7 @@ def delayed(draw: st.DrawFn, nodes: list[str]) -> list[Any]:
 
 @st.composite
 def clusters(draw: st.DrawFn) -> tuple[list[Any], list[Any], list[Any], Any]:
-    """Nodes, pods, other objects, and the pod that waits."""
+    """Draw nodes, assigned pods, other objects and a pending pod."""
     number = draw(st.integers(1, 4))
     there = [draw(nodes(index)) for index in range(number)]
     names = [f"n{index}" for index in range(number)]
@@ -107,7 +107,7 @@ def clusters(draw: st.DrawFn) -> tuple[list[Any], list[Any], list[Any], Any]:
 
 
 def everything(cluster: Cluster) -> dict[str, Any]:
-    """All that decisions read of a state, rows and orders included."""
+    """Return all the state that decisions read, including rows and node order."""
     state = cluster.state
     table, size = state.nodes, max(state.nodes.rows.values()) + 1
     return {

@@ -1,4 +1,4 @@
-"""The nodes by why they are turned down, and the sentence that it comes to."""
+"""Grouping rejected nodes by reason, and the summary sentence."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ BIG = pod("new").cpu("900m")
 
 
 class TestGroups:
-    def test_each_node_is_in_one_the_largest_first(self) -> None:
+    def test_puts_each_node_in_one_group_largest_first(self) -> None:
         nodes = [small("a"), small("b"), small("c").taint("gpu"), small("d").taint("gpu"), small("e").taint("gpu")]
         _, groups = asked(nodes, BIG, [full("a"), full("b")])
         assert [group.phrase for group in groups] == [
@@ -47,26 +47,26 @@ class TestGroups:
             "2 lack CPU",
         ]
 
-    def test_the_nodes_of_one_are_in_the_order_of_their_names(self) -> None:
+    def test_sorts_the_nodes_of_a_group_by_name(self) -> None:
         survey, groups = asked([small("b"), small("c"), small("a")], BIG, [full("a"), full("b"), full("c")])
         assert [survey.state.nodes.name(row) for row in groups[0].rows] == ["a", "b", "c"]
 
-    def test_a_node_counts_for_the_first_plugin_that_turns_it_down(self) -> None:
+    def test_groups_a_node_under_its_first_rejecting_plugin(self) -> None:
         _, groups = asked([small("a").taint("gpu")], BIG, [full("a")])
         assert [group.status.plugin for group in groups] == ["TaintToleration"]
 
-    def test_of_equally_large_ones_the_order_does_not_depend_on_that_of_the_nodes(self) -> None:
+    def test_the_order_of_equal_groups_is_independent_of_node_order(self) -> None:
         nodes = [small("a").taint("gpu"), small("b")]
         ways = [asked(order, BIG, [full("b")])[1] for order in (nodes, nodes[::-1])]
         first, second = ([group.phrase for group in groups] for groups in ways)
         assert first == second
 
-    def test_where_the_pod_is_refused_before_any_node_all_nodes_are_one(self) -> None:
+    def test_a_pre_filter_rejection_puts_all_nodes_in_one_group(self) -> None:
         claims = pod("new").volume("v", persistentVolumeClaim={"claimName": "missing"})
         _, (group,) = asked([small("a"), small("b")], claims)
         assert (len(group.rows), group.left_out) == (2, False)
 
-    def test_nodes_that_prefilter_leaves_out_are_one_of_their_own(self) -> None:
+    def test_nodes_excluded_by_pre_filter_form_their_own_group(self) -> None:
         named = (
             pod("new")
             .cpu("2")
@@ -81,7 +81,7 @@ class TestGroups:
 
 
 class TestViews:
-    def test_they_say_who_and_why_for_machines_and_for_people(self) -> None:
+    def test_views_have_the_plugin_code_reasons_and_description(self) -> None:
         (view,) = views(*asked([small("a"), small("b")], BIG, [full("a"), full("b")]))
         assert (view.plugin, view.code, view.reasons) == (
             "NodeResourcesFit",
@@ -90,7 +90,7 @@ class TestViews:
         )
         assert (view.nodes, view.words) == (("a", "b"), "lack CPU")
 
-    def test_words_of_one_node_are_in_the_singular(self) -> None:
+    def test_describes_a_single_node_in_the_singular(self) -> None:
         (view,) = views(*asked([small("a")], BIG, [full("a")]))
         assert view.words == "lacks CPU"
 
@@ -105,25 +105,25 @@ class TestSentence:
             (["a", "b", "c"], "it fits on none of 3 nodes: all lack CPU"),
         ],
     )
-    def test_one_reason(self, nodes: list[str], said: str) -> None:
+    def test_describes_a_single_reason(self, nodes: list[str], said: str) -> None:
         assert told([small(name) for name in nodes], BIG, [full(name) for name in nodes]) == said
 
-    def test_several_reasons_with_their_counts(self) -> None:
+    def test_lists_several_reasons_with_their_counts(self) -> None:
         nodes = [small("a"), small("b"), small("c").taint("gpu")]
         assert told(nodes, BIG, [full("a"), full("b")]) == (
             "it fits on none of 3 nodes: 2 lack CPU, 1 is tainted gpu:NoSchedule"
         )
 
-    def test_the_rarest_of_many_reasons_are_summed_up(self) -> None:
+    def test_summarizes_the_rarest_of_many_reasons(self) -> None:
         nodes = [small(f"n{number}").taint(f"t{number}") for number in range(8)]
         said = told(nodes, BIG)
         assert said.count("is tainted") == 5
         assert said.endswith(", 3 have 3 other reasons")
 
-    def test_one_reason_too_many(self) -> None:
+    def test_summarizes_a_single_extra_reason_in_the_singular(self) -> None:
         nodes = [small(f"n{number}").taint(f"t{number}") for number in range(6)]
         assert told(nodes, BIG).endswith(", 1 has 1 other reason")
 
-    def test_a_refusal_is_in_the_plugins_own_words(self) -> None:
+    def test_quotes_the_message_of_a_pre_filter_rejection(self) -> None:
         said = told([small("a")], pod("new").volume("v", persistentVolumeClaim={"claimName": "missing"}))
         assert said == 'it can\'t be placed on any node: persistentvolumeclaim "missing" not found'

@@ -1,4 +1,4 @@
-"""What is told of pods that fit nowhere: a sentence each for what keeps them, and the changes that help."""
+"""Explanations of unschedulable pods: the reasons, and the suggested changes."""
 
 from __future__ import annotations
 
@@ -79,14 +79,14 @@ class TestSentence:
     def test_groups_the_nodes_by_reason(self, nodes: list[Any], waiting: Any, sentence: str) -> None:
         assert Cluster(nodes).why_not(waiting).sentence == sentence
 
-    def test_a_pod_that_is_refused_before_any_node_is_looked_at(self) -> None:
+    def test_explains_a_pre_filter_rejection(self) -> None:
         answer = Cluster([small("n1")]).why_not(using("data", pod("a")))
         assert answer.sentence == 'a can\'t be placed on any node: persistentvolumeclaim "data" not found'
         assert answer.facts == ("claim data does not exist in namespace default",)
         assert answer.nearest is None
         assert [(group.plugin, group.nodes) for group in answer.rejected] == [("VolumeRestrictions", ("n1",))]
 
-    def test_pods_that_other_pods_keep_away(self) -> None:
+    def test_explains_the_anti_affinity_of_existing_pods(self) -> None:
         holder = pod("holder").cpu("100m").requires_pods(pod_term(HOST, {"app": "web"}), anti=True).on("n1")
         answer = Cluster([small("n1")], [holder]).why_not(web("a"))
         assert answer.sentence == "a does not fit on the only node: n1 has a pod with anti-affinity to app=web"
@@ -98,7 +98,7 @@ class TestSentence:
 
 
 class TestNearest:
-    def test_lacks_the_fewest_things_and_of_them_the_least(self) -> None:
+    def test_picks_the_fewest_obstacles_and_then_the_smallest_shortage(self) -> None:
         there = [pod("p1").cpu("1500m").on("n1"), pod("p2").cpu("1200m").on("n2"), pod("p3").cpu("100m").on("n3")]
         cluster = Cluster([small("n1"), small("n2"), small("n3").taint("x").unschedulable()], there)
         nearest = cluster.why_not(pod("a").cpu("1").memory("1Gi")).nearest
@@ -108,7 +108,7 @@ class TestNearest:
             ("cpu", "1", "800m", "200m")
         ]
 
-    def test_all_that_is_in_the_way_counts_not_only_what_came_first(self) -> None:
+    def test_counts_every_obstacle_and_not_only_the_first(self) -> None:
         cluster = Cluster([small("n1").taint("x"), small("n2", "1")], [])
         nearest = cluster.why_not(pod("a").cpu("3").node_selector(disk="ssd")).nearest
         assert nearest is not None
@@ -116,10 +116,10 @@ class TestNearest:
             "n2 comes nearest: it does not match nodeSelector disk=ssd and lacks 2 CPU (wants 3, has 1 free)"
         )
 
-    def test_no_node_stands_out(self) -> None:
+    def test_reports_no_nearest_miss_if_no_node_stands_out(self) -> None:
         assert Cluster([small(f"n{i}").taint("x") for i in range(5)]).why_not(pod("a")).nearest is None
 
-    def test_room_for_pods(self) -> None:
+    def test_describes_a_node_at_its_pod_limit(self) -> None:
         full = node("n1").capacity(cpu="4", memory="8Gi", pods="1")
         cluster = Cluster([full, small("n2").taint("x").unschedulable()], [pod("p").on("n1")])
         nearest = cluster.why_not(pod("a").cpu("1")).nearest
@@ -128,7 +128,7 @@ class TestNearest:
 
 
 class TestSpread:
-    def test_an_empty_domain_that_nobody_may_use(self) -> None:
+    def test_explains_an_empty_domain_without_usable_nodes(self) -> None:
         nodes = [small("cp").taint("control-plane"), small("w1"), small("w2")]
         cluster = Cluster(nodes, [web(f"web-{i}").on(f"w{i}") for i in (1, 2)])
         answer = cluster.why_not(web().spreads(HOST, **WEB))
@@ -149,7 +149,7 @@ class TestSpread:
         )
         assert answer.helps[0].change == {"topologyKey": HOST, "nodeTaintsPolicy": "Honor", "constraint": "0"}
 
-    def test_fewer_domains_than_min_domains(self) -> None:
+    def test_explains_fewer_domains_than_min_domains(self) -> None:
         nodes = [small("a1").zone("zone-a"), small("b1").zone("zone-b")]
         cluster = Cluster(nodes, [web("web-1").on("a1"), web("web-2").on("b1")])
         answer = cluster.why_not(web().spreads(ZONE, minDomains=3, **WEB))
@@ -162,7 +162,7 @@ class TestSpread:
         assert told[0] == "minDomains: 2 instead of 3 on the zone spread opens a1 and b1"
         assert "one more node like a1 but in another zone" in told
 
-    def test_pods_of_an_older_revision(self) -> None:
+    def test_suggests_match_label_keys_to_ignore_an_older_revision(self) -> None:
         nodes = [small("n1"), small("n2").taint("x").unschedulable()]
         old = [web(f"old-{i}").label({"pod-template-hash": "1"}).on("n1") for i in (1, 2)]
         new = web().label({"pod-template-hash": "2"}).spreads(HOST, **WEB)
@@ -170,7 +170,7 @@ class TestSpread:
             "matchLabelKeys: [pod-template-hash] on the hostname spread counts this revision's pods only and opens n1"
         ) in helps(Cluster(nodes, old), new)
 
-    def test_a_policy_that_counts_nodes_out_of_the_question(self) -> None:
+    def test_suggests_honoring_node_affinity_to_drop_an_empty_domain(self) -> None:
         nodes = [small("n1").label(pool="a"), small("n2").label(pool="b")]
         cluster = Cluster(nodes, [web("web-1").on("n1")])
         waiting = web().node_selector(pool="a").spreads(HOST, nodeAffinityPolicy="Ignore", **WEB)
@@ -180,17 +180,17 @@ class TestSpread:
 
 
 class TestHelps:
-    def test_uncordoning_any_of_some_nodes(self) -> None:
+    def test_suggests_uncordoning_any_of_several_nodes(self) -> None:
         nodes = [small(f"n{i}").unschedulable().taint("node.kubernetes.io/unschedulable") for i in (1, 2)]
         told = Cluster(nodes).why_not(pod("a"))
         assert told.helps[0].sentence == "uncordoning n1 or n2"
         assert (told.helps[0].kind, told.helps[0].opens, told.helps[0].nodes) == ("uncordon", 2, ("n1", "n2"))
 
-    def test_a_node_that_is_not_well(self) -> None:
+    def test_suggests_restoring_an_unhealthy_node(self) -> None:
         cluster = Cluster([small("n1").taint(NOT_READY, effect="NoExecute")])
         assert helps(cluster, pod("a"))[0] == (f"n1 becoming healthy again (no longer tainted {NOT_READY}:NoExecute)")
 
-    def test_the_label_that_a_node_lacks_and_the_requirement_dropped(self) -> None:
+    def test_suggests_adding_the_label_or_dropping_the_selector(self) -> None:
         cluster = Cluster([small("n1").label(disk="hdd")])
         assert helps(cluster, pod("a").node_selector(disk="ssd")) == [
             "the label disk=ssd on n1",
@@ -198,21 +198,21 @@ class TestHelps:
             "one more node like n1 but labelled disk=ssd",
         ]
 
-    def test_labels_that_clouds_set_are_left_alone(self) -> None:
+    def test_does_not_suggest_changing_cloud_provider_labels(self) -> None:
         told = helps(Cluster([small("n1").zone("zone-a")]), pod("a").node_selector({ZONE: "zone-b"}))
         assert not any(sentence.startswith("the label") for sentence in told)
 
-    def test_one_requirement_of_node_affinity_dropped(self) -> None:
+    def test_suggests_dropping_one_node_affinity_requirement(self) -> None:
         waiting = pod("a").requires_node(term(expression("disk", "In", "ssd"), expression("pool", "Exists")))
         told = helps(Cluster([small("n1").label(pool="x")]), waiting)
         assert "dropping the node affinity requirement disk in (ssd) opens n1" in told
 
-    def test_a_host_port(self) -> None:
+    def test_suggests_giving_up_a_host_port(self) -> None:
         answer = Cluster([small("n1")], [pod("proxy").host_port(80).on("n1")]).why_not(pod("a").host_port(80))
         assert answer.facts == ("host port 80/TCP is held by default/proxy on n1",)
         assert answer.helps[0].sentence == "dropping host port 80/TCP (for example, use a Service instead) opens n1"
 
-    def test_anti_affinity_by_zone(self) -> None:
+    def test_suggests_changes_for_zone_anti_affinity(self) -> None:
         nodes = [small("a1").zone("zone-a"), small("a2").zone("zone-a")]
         waiting = web().requires_pods(pod_term(ZONE, {"app": "db"}), anti=True)
         told = helps(Cluster(nodes, [pod("db").label(app="db").on("a1")]), waiting)
@@ -222,7 +222,7 @@ class TestHelps:
         ]
         assert "removing default/db from a1 (1 pod of priority 0) opens a1 and a2" in told
 
-    def test_a_pod_to_be_near_to(self) -> None:
+    def test_explains_pod_affinity_without_a_matching_pod(self) -> None:
         cluster = Cluster([small("a1").zone("zone-a")])
         answer = cluster.why_not(web().requires_pods(pod_term(ZONE, {"app": "db"})))
         assert answer.affinity[0].sentence == "it has affinity to app=db by zone, and there is no such pod"
@@ -231,8 +231,8 @@ class TestHelps:
             "affinity to app=db by zone preferred instead of required opens a1",
         ]
 
-    def test_a_pod_that_matches_all_terms_at_once(self) -> None:
-        """It does not help that there is one for each."""
+    def test_combines_affinity_terms_that_one_pod_must_match(self) -> None:
+        """A separate matching pod for each term is not enough."""
         nodes = [small("a1").zone("zone-a"), small("b1").zone("zone-b")]
         pods = [pod("db").label(app="db").on("a1"), pod("fast").label(tier="fast").on("b1")]
         waiting = web().requires_pods(pod_term(ZONE, {"app": "db"}), pod_term(ZONE, {"tier": "fast"}))
@@ -248,12 +248,12 @@ class TestHelps:
             "affinity to tier=fast by zone preferred instead of required opens a1",
         ]
 
-    def test_nothing_could_match_terms_that_exclude_each_other(self) -> None:
+    def test_suggests_no_pod_for_mutually_exclusive_affinity_terms(self) -> None:
         waiting = web().requires_pods(pod_term(ZONE, {"app": "db"}), pod_term(ZONE, {"app": "cache"}))
         told = helps(Cluster([small("a1").zone("zone-a")], [pod("db").label(app="db").on("a1")]), waiting)
         assert not any("started first" in help_ for help_ in told)
 
-    def test_a_claim_that_one_pod_has_for_itself(self) -> None:
+    def test_explains_a_read_write_once_pod_claim_in_use(self) -> None:
         objects = [volume("pv", reserved="data"), claim("data", volume="pv", accessModes=["ReadWriteOncePod"])]
         holder = using("data", pod("writer")).priority(5).on("n1")
         answer = Cluster([small("n1"), small("n2")], [holder], objects).why_not(using("data", pod("a")))
@@ -265,13 +265,13 @@ class TestHelps:
             h.sentence for h in answer.helps
         ]
 
-    def test_a_class_that_waits_for_the_pod(self) -> None:
+    def test_suggests_wait_for_first_consumer_for_an_unbound_claim(self) -> None:
         objects = [claim("data", "fast"), storage_class("fast", mode="Immediate")]
         answer = Cluster([small("n1")], [], objects).why_not(using("data", pod("a")))
         assert answer.facts == ("claim data is not bound; its StorageClass fast has volumeBindingMode Immediate",)
         assert ("waitForFirstConsumer", "fast") in [(one.kind, one.change.get("storageClass")) for one in answer.helps]
 
-    def test_a_node_in_the_zone_of_the_volume(self) -> None:
+    def test_suggests_a_node_in_the_zone_of_the_volume(self) -> None:
         objects = [volume("pv", reserved="data", nodeAffinity=affinity(ZONE, "zone-c")), claim("data", volume="pv")]
         answer = Cluster([small("a1").zone("zone-a")], [], objects).why_not(using("data", pod("a")))
         assert answer.facts == (
@@ -279,7 +279,7 @@ class TestHelps:
         )
         assert [help_.sentence for help_ in answer.helps] == ["one more node like a1 but in zone-c"]
 
-    def test_volumes_that_a_node_takes_no_more_of(self) -> None:
+    def test_explains_a_node_at_its_volume_limit(self) -> None:
         csi = {"csi": {"driver": "csi.example.com", "volumeHandle": "x"}}
         objects = [csi_node("n1", {"csi.example.com": 1})]
         for name in ("old", "data"):
@@ -290,50 +290,50 @@ class TestHelps:
         assert answer.sentence == "a does not fit on the only node: n1 takes no more volumes"
         assert "one more node like n1" in [help_.sentence for help_ in answer.helps]
 
-    def test_a_larger_node_than_there_is(self) -> None:
+    def test_suggests_a_node_larger_than_any_existing_one(self) -> None:
         assert "one more node like n1 but with 6 CPU" in helps(Cluster([small("n1")]), pod("a").cpu("6"))
 
-    def test_a_node_has_no_room_for_what_every_node_runs_and_the_pod(self) -> None:
+    def test_a_new_node_must_also_fit_its_daemon_set_pods(self) -> None:
         agent = pod("agent").cpu("500m").owned_by("DaemonSet", "agent").on("n1")
         assert "one more node like n1" not in helps(Cluster([small("n1")], [agent]), pod("a").cpu("1800m"))
         assert "one more node like n1 but with 2300m CPU" in helps(
             Cluster([small("n1")], [agent]), pod("a").cpu("1800m")
         )
 
-    def test_pods_of_daemon_sets_are_not_told_to_go(self) -> None:
+    def test_does_not_suggest_removing_daemon_set_pods(self) -> None:
         agent = pod("agent").cpu("1500m").owned_by("DaemonSet", "agent").on("n1")
         kinds = [help_.kind for help_ in Cluster([small("n1")], [agent]).why_not(pod("a").cpu("1")).helps]
         assert "removePods" not in kinds
 
-    def test_a_pod_that_may_not_preempt(self) -> None:
+    def test_suggests_allowing_preemption_if_the_policy_is_never(self) -> None:
         cluster = Cluster([small("n1")], [pod("p").cpu("1500m").on("n1")])
         waiting = pod("a").cpu("1").priority(10).set("spec.preemptionPolicy", "Never")
         assert helps(cluster, waiting)[0] == (
             "preemptionPolicy: PreemptLowerPriority, which would let it preempt default/p on n1, opens n1"
         )
 
-    def test_zones_of_one_pool_are_told_together(self) -> None:
+    def test_merges_the_zones_of_one_pool(self) -> None:
         nodes = [small(f"{z}1").zone(f"zone-{z}").label(pool="x") for z in "abc"]
         cluster = Cluster(nodes, [pod(f"p-{z}").cpu("1900m").on(f"{z}1") for z in "abc"])
         assert "one more node like x (such as a1) in zone-a, zone-b or zone-c" in helps(cluster, pod("a").cpu("2"))
 
 
 class TestNomination:
-    def test_room_is_being_made_for_the_pod(self) -> None:
+    def test_reports_the_nominated_node_and_its_terminating_pods(self) -> None:
         cluster = Cluster([small("n1")], [pod("p").cpu("1500m").on("n1").terminating()])
         answer = cluster.why_not(pod("a").cpu("1").priority(10).nominated("n1"))
         assert answer.facts[0] == "it is nominated to n1, where default/p is leaving"
 
 
 class TestGates:
-    def test_only_the_gates_are_in_the_way(self) -> None:
+    def test_suggests_only_removing_gates_if_the_pod_otherwise_fits(self) -> None:
         answer = Cluster([small("n1")]).why_not(pod("a").gate("example.com/quota"))
         assert answer.sentence == (
             "a waits for its scheduling gate example.com/quota; without the gate it fits on 1 of 1 node"
         )
         assert [help_.kind for help_ in answer.helps] == ["removeGates"]
 
-    def test_other_things_are_in_the_way_as_well(self) -> None:
+    def test_combines_removing_gates_with_other_changes(self) -> None:
         answer = Cluster([small("n1").taint("x")]).why_not(pod("a").gate("g1", "g2"))
         assert answer.sentence == (
             "a waits for its scheduling gates g1 and g2; without the gates it does not fit on the only node: "

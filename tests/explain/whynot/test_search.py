@@ -1,4 +1,4 @@
-"""What is listed was tried: with the change applied to the manifests, the ordinary scheduler places the pod."""
+"""Every suggestion is verified: with the change applied to the manifests, the scheduler places the pod."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from tests.explain.whynot.drawn import clusters, everything
 
 @given(clusters())
 @settings(max_examples=20, suppress_health_check=[HealthCheck.too_slow])
-def test_the_pod_is_placed_with_any_of_the_changes_that_are_listed(
+def test_every_suggestion_makes_the_pod_schedulable(
     drawn: tuple[list[Any], list[Any], list[Any], Any],
 ) -> None:
     *parts, waits = drawn
@@ -33,11 +33,11 @@ def test_the_pod_is_placed_with_any_of_the_changes_that_are_listed(
 
 @given(clusters())
 @settings(max_examples=30, suppress_health_check=[HealthCheck.too_slow])
-def test_every_step_leaves_the_state_as_it_was(drawn: tuple[list[Any], list[Any], list[Any], Any]) -> None:
+def test_every_step_leaves_the_state_unchanged(drawn: tuple[list[Any], list[Any], list[Any], Any]) -> None:
     *parts, waits = drawn
     cluster = Cluster(*parts)
     asked = cluster.info(waits)
-    Verifier(cluster.state, cluster.profile, asked).survey()  # counters are made when they are first asked for
+    Verifier(cluster.state, cluster.profile, asked).survey()  # counters are created on first use
     before = everything(cluster)
     for _ in why_not(cluster.state, cluster.profile, asked):
         after = everything(cluster)
@@ -48,7 +48,7 @@ def test_every_step_leaves_the_state_as_it_was(drawn: tuple[list[Any], list[Any]
 
 @given(clusters())
 @settings(max_examples=30, suppress_health_check=[HealthCheck.too_slow])
-def test_every_node_is_told_of_once(drawn: tuple[list[Any], list[Any], list[Any], Any]) -> None:
+def test_lists_every_node_exactly_once(drawn: tuple[list[Any], list[Any], list[Any], Any]) -> None:
     *parts, waits = drawn
     cluster = Cluster(*parts)
     answer = in_one_go(why_not(cluster.state, cluster.profile, cluster.info(waits)))
@@ -57,7 +57,7 @@ def test_every_node_is_told_of_once(drawn: tuple[list[Any], list[Any], list[Any]
 
 
 class TestChangesBetweenTwoSteps:
-    def test_nodes_may_come_and_go(self) -> None:
+    def test_tolerates_nodes_being_added_and_removed(self) -> None:
         cluster = Cluster([node(f"n{i}").capacity(cpu="1", memory="1Gi").taint("x").unschedulable() for i in range(5)])
         steps = why_not(cluster.state, cluster.profile, cluster.info(pod("new").cpu("900m")))
         next(steps)
@@ -68,7 +68,7 @@ class TestChangesBetweenTwoSteps:
         assert answer.sentence == "new fits on none of 5 nodes: all are cordoned"
         assert [help_.sentence for help_ in answer.helps][:1] == ["a toleration for y:NoSchedule opens late"]
 
-    def test_a_pod_that_fits_by_now_gets_no_advice_on_nodes_that_are_gone(self) -> None:
+    def test_suggests_nothing_for_nodes_that_were_deleted(self) -> None:
         cluster = Cluster([node("n1").taint("x")])
         steps = why_not(cluster.state, cluster.profile, cluster.info(pod("new")))
         next(steps)
@@ -77,12 +77,12 @@ class TestChangesBetweenTwoSteps:
 
 
 class TestBounds:
-    def test_no_more_helps_than_asked_for(self) -> None:
+    def test_limits_the_number_of_suggestions(self) -> None:
         cluster = Cluster([node(f"n{i}").taint(f"t{i}") for i in range(9)])
         answer = in_one_go(why_not(cluster.state, cluster.profile, cluster.info(pod("new")), shown=2))
         assert [help_.kind for help_ in answer.helps] == ["tolerate", "tolerate"]
 
-    def test_two_changes_where_no_single_one_is_enough(self) -> None:
+    def test_suggests_a_pair_if_no_single_change_is_enough(self) -> None:
         cluster = Cluster([node("n1").capacity(cpu="1", memory="1Gi").taint("x")])
         answer = cluster.why_not(pod("new").cpu("2"))
         assert answer.helps[0].sentence == (
@@ -90,6 +90,6 @@ class TestBounds:
         )
         assert answer.helps[0].change == {"taints": "x:NoSchedule", "cpu": "1"}
 
-    def test_nothing_is_told_of_a_pod_that_fits(self) -> None:
+    def test_returns_none_for_a_pod_that_fits(self) -> None:
         cluster = Cluster([node("n1")])
         assert in_one_go(why_not(cluster.state, cluster.profile, cluster.info(pod("new")))) is None

@@ -1,4 +1,4 @@
-"""Changes are tried on the state itself, and leave it as it was."""
+"""Changes are tried on the real state, and undone afterwards."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def everything(cluster: Cluster) -> Any:
 
 
 def opened(cluster: Cluster, waits: Any, tried: Suggestion) -> list[str]:
-    """The nodes that a change opens; what there was before is there afterwards."""
+    """Return the nodes that a change makes feasible, and assert that the state is restored."""
     before = everything(cluster)
     found = Verifier(cluster.state, cluster.profile, cluster.info(waits)).opened(tried)
     assert everything(cluster) == before
@@ -51,40 +51,40 @@ def cheaper(each: Any) -> Any:
 BIG = pod("new").cpu("2")
 
 
-class TestWhatIsChanged:
-    def test_a_node(self) -> None:
+class TestChanges:
+    def test_edits_a_node(self) -> None:
         cluster = Cluster([small("a").unschedulable(), small("b").unschedulable()])
         assert opened(cluster, BIG, change(nodes={"b": uncordoned})) == ["b"]
 
-    def test_a_node_that_comes_with_its_pods(self) -> None:
+    def test_adds_a_node_with_its_pods(self) -> None:
         cluster = Cluster([small("a").unschedulable()])
         new = node("new").capacity(cpu="2", memory="8Gi", pods="10").build()
         assert opened(cluster, BIG, change(new=(new,))) == ["new"]
         daemon = cluster.info(pod("daemon").uid("d").on("new").cpu("1"))
         assert opened(cluster, BIG, change(new=(new,), come=(daemon,))) == []
 
-    def test_a_pod_that_goes(self) -> None:
+    def test_removes_a_pod(self) -> None:
         cluster = Cluster([small("a")], [pod("there").uid("t").on("a").cpu("1")])
         (there,) = cluster.state.pods
         assert opened(cluster, BIG, change(gone=(there,))) == ["a"]
 
-    def test_one_that_has_gone_by_itself_meanwhile_is_no_matter(self) -> None:
+    def test_ignores_a_pod_that_is_already_gone(self) -> None:
         cluster = Cluster([small("a")])
         assert opened(cluster, BIG, change(gone=(cluster.info(pod("left").uid("l").on("a").cpu("1")),))) == ["a"]
 
-    def test_the_pod_itself(self) -> None:
+    def test_edits_the_pending_pod(self) -> None:
         cluster = Cluster([small("a")], [pod("there").on("a").cpu("1")])
         assert opened(cluster, BIG, change(pod=cheaper)) == ["a"]
 
     @pytest.mark.parametrize("there", [True, False], ids=["in the place of one", "new"])
-    def test_an_object(self, there: bool) -> None:
+    def test_adds_an_object(self, there: bool) -> None:
         immediate = storage_class("s", mode="Immediate")
         cluster = Cluster([small("a")], objects=[claim("c", "s"), *([immediate] if there else [])])
         waits = pod("new").volume("v", persistentVolumeClaim={"claimName": "c"})
         late = ("StorageClass", storage_class("s"))
         assert opened(cluster, waits, change(objects=(late,))) == ["a"]
 
-    def test_all_of_it_at_once(self) -> None:
+    def test_applies_several_edits_at_once(self) -> None:
         cluster = Cluster([small("a").unschedulable()], [pod("there").uid("t").on("a").cpu("2")])
         (there,) = cluster.state.pods
         assert opened(cluster, pod("new").cpu("9"), change(nodes={"a": uncordoned}, gone=(there,), pod=cheaper)) == [
@@ -92,13 +92,13 @@ class TestWhatIsChanged:
         ]
 
 
-def test_a_node_that_has_gone_meanwhile_opens_nothing() -> None:
+def test_a_change_to_a_deleted_node_opens_nothing() -> None:
     """Between two steps the cluster may change."""
     cluster = Cluster([small("a")])
     assert opened(cluster, BIG, change(nodes={"gone": uncordoned})) == []
 
 
-def test_what_fails_leaves_the_state_as_it_was_too() -> None:
+def test_a_failing_change_leaves_the_state_unchanged() -> None:
     cluster = Cluster([small("a")], objects=[storage_class("s", mode="Immediate")])
     before = everything(cluster)
 
@@ -111,7 +111,7 @@ def test_what_fails_leaves_the_state_as_it_was_too() -> None:
     assert everything(cluster) == before
 
 
-def test_changes_are_counted_as_they_are_tried() -> None:
+def test_counts_the_changes_tried() -> None:
     cluster = Cluster([small("a")])
     bench = Verifier(cluster.state, cluster.profile, cluster.info(BIG))
     bench.survey()
@@ -120,7 +120,7 @@ def test_changes_are_counted_as_they_are_tried() -> None:
     assert bench.tried == 3
 
 
-def test_what_there_would_be_to_try_behind_a_change_is_asked_at_the_changed_state() -> None:
+def test_generates_follow_up_options_with_the_change_applied() -> None:
     cluster = Cluster([small("a").unschedulable()], [pod("there").on("a").cpu("1")])
     bench = Verifier(cluster.state, cluster.profile, cluster.info(BIG))
     seen: list[list[str]] = []
@@ -136,19 +136,19 @@ def test_what_there_would_be_to_try_behind_a_change_is_asked_at_the_changed_stat
 
 
 class TestRecords:
-    def test_a_pod_that_is_not_edited_stays_the_record_it_was(self) -> None:
+    def test_an_unedited_pod_keeps_its_record(self) -> None:
         cluster = Cluster([])
         one = cluster.info(BIG)
         assert edited(one, change(), cluster.state) is one
 
-    def test_an_edited_one_is_still_the_same_pod(self) -> None:
+    def test_an_edited_pod_keeps_its_identity(self) -> None:
         cluster = Cluster([])
         one = cluster.info(pod("new").uid("u").cpu("2").priority(5))
         other = edited(one, change(pod=cheaper), cluster.state)
         assert (other.uid, other.name, other.key) == (one.uid, one.name, one.key)
         assert other.usage.requests["cpu"] == 1000
 
-    def test_the_whole_pod_is_what_scheduling_knows_of_it(self) -> None:
+    def test_whole_rebuilds_the_scheduling_fields_of_a_pod(self) -> None:
         made = pod("new").uid("u").cpu("2").priority(5).label(app="web").build()
         known = whole(info(made))
         assert known.spec == made.spec

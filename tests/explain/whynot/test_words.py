@@ -1,4 +1,4 @@
-"""What a plugin's refusal means, said of the nodes: with the taints, labels, amounts and ports that decide."""
+"""Descriptions of rejections, which name the responsible taints, labels, amounts and ports."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ if TYPE_CHECKING:
     from scheduler.framework.explain.wording import Words
 
 
-class TestOfNobodyKnown:
-    """Of a plugin that nothing more is known of its own words are passed on."""
+class TestWithoutAnExplainer:
+    """A plugin without an explainer is described by its own reasons."""
 
     def words(self, status: Status) -> Words:
         survey = surveyed(NEW, [small("a")], [], [])
@@ -27,14 +27,14 @@ class TestOfNobodyKnown:
         assert rows.tolist() == [0]
         return words
 
-    def test_its_reasons(self) -> None:
+    def test_quotes_the_reasons_of_the_plugin(self) -> None:
         status = unschedulable("node(s) are too noisy", "node(s) smell").by("Comfort")
         assert self.words(status).many == "are rejected by Comfort: are too noisy, smell"
 
-    def test_none(self) -> None:
+    def test_names_only_the_plugin_if_it_gives_no_reason(self) -> None:
         assert self.words(Status(Code.UNSCHEDULABLE, ()).by("Comfort")).one == "is rejected by Comfort"
 
-    def test_a_failure_of_a_known_one_is_no_refusal(self) -> None:
+    def test_quotes_an_error_without_calling_the_explainer(self) -> None:
         assert self.words(Status(Code.ERROR, ("it broke",)).by("TaintToleration")).one == (
             "is rejected by TaintToleration: it broke"
         )

@@ -1,4 +1,4 @@
-"""Fewer pods on a node: the least important ones that would make room, as preemption would pick them."""
+"""Suggestions to evict the least important pods that would make room, chosen as preemption would."""
 
 from __future__ import annotations
 
@@ -36,45 +36,45 @@ def helps(kinds: tuple[str, ...], waits: PodBuilder, nodes: list[Any], *pods: Po
     return [help_.sentence for help_ in Cluster(nodes, pods).why_not(waits).helps if help_.kind in kinds]
 
 
-class TestWhoMayGo:
-    def test_not_those_that_come_with_the_node(self) -> None:
+class TestRemovablePods:
+    def test_excludes_daemon_set_and_mirror_pods(self) -> None:
         daemon = there("daemon").owned_by("DaemonSet", "logs")
         mirror = there("mirror").owned_by("Node", "a", "v1")
         assert [is_of_node(info(each)) for each in (daemon, mirror, there("web"))] == [True, True, False]
         looked = survey([small("a")], daemon, there("web"))
         assert [each.name for each in possible(looked, 0)] == ["web"]
 
-    def test_nor_those_that_are_going(self) -> None:
+    def test_excludes_terminating_pods(self) -> None:
         looked = survey([small("a")], there("leaving").terminating(), there("web"))
         assert [each.name for each in possible(looked, 0)] == ["web"]
 
 
 class TestVictims:
     @pytest.mark.parametrize("order", [("dear", "cheap"), ("cheap", "dear")])
-    def test_as_few_and_as_unimportant_ones_as_possible(self, order: tuple[str, str]) -> None:
+    def test_picks_the_fewest_and_least_important_pods(self, order: tuple[str, str]) -> None:
         pods = {"dear": there("dear", priority=5), "cheap": there("cheap")}
         looked = survey([small("a")], *(pods[name] for name in order), waits=NEW.cpu("1"))
         assert gone(looked) == ["cheap"]
 
-    def test_whatever_their_priority(self) -> None:
-        """Preemption spares those that matter more; here somebody is told what would help."""
+    def test_may_pick_pods_of_higher_priority(self) -> None:
+        """Preemption spares pods of higher priority, but a suggestion to the user may include them."""
         assert gone(survey([small("a")], there("dear", cpu="2", priority=100))) == ["dear"]
 
-    def test_nobody_where_even_an_empty_node_would_not_do(self) -> None:
+    def test_picks_none_if_the_pod_would_not_fit_the_empty_node(self) -> None:
         assert gone(survey([small("a")], there("x"), waits=NEW.cpu("3"))) == []
 
-    def test_nobody_where_it_would_take_too_many(self) -> None:
+    def test_picks_none_if_too_many_victims_are_needed(self) -> None:
         crowd = [there(f"p{number}", cpu="300m") for number in range(6)]
         assert gone(survey([small("a")], *crowd)) == []
 
-    def test_what_another_change_may_satisfy_is_left_aside(self) -> None:
+    def test_ignores_rejections_that_another_change_may_fix(self) -> None:
         (found,) = victims(survey([small("a").taint("gpu")], there("x", cpu="2")), "a")
         assert (found.solves, found.left) == ({"NodeResourcesFit"}, {"TaintToleration"})
 
-    def test_a_node_that_has_gone_has_none(self) -> None:
+    def test_picks_none_on_a_deleted_node(self) -> None:
         assert gone(survey([small("a")]), "gone") == []
 
-    def test_the_state_is_as_it_was(self) -> None:
+    def test_leaves_the_state_unchanged(self) -> None:
         looked = survey([small("a")], there("x", cpu="2"))
         before = looked.state.nodes.requested.tolist()
         assert gone(looked) == ["x"]
@@ -82,28 +82,28 @@ class TestVictims:
         assert [each.name for each in looked.state.pods] == ["x"]
 
 
-class TestWhichNodes:
-    def test_those_that_come_nearest_first(self) -> None:
+class TestNodesToTry:
+    def test_tries_the_nearest_misses_first(self) -> None:
         looked = survey([small("a"), small("b")], there("x", "a", "2"), there("y", "b", "1"))
         assert nodes_to_try(looked) == ["b", "a"]
 
-    def test_not_those_where_pods_are_not_in_the_way(self) -> None:
+    def test_skips_nodes_where_evictions_cannot_help(self) -> None:
         assert (
             nodes_to_try(survey([small("a").taint("gpu"), node("tiny").capacity(cpu="1")], there("x", "a", "0"))) == []
         )
 
-    def test_with_one_thing_besides_at_most(self) -> None:
+    def test_allows_at_most_one_other_rejection(self) -> None:
         one, two = small("a").taint("gpu"), small("b").taint("gpu").unschedulable()
         looked = survey([one, two], there("x", "a", "2"), there("y", "b", "2"))
         assert nodes_to_try(looked) == ["a"]
 
 
-class TestWhatIsSaid:
-    def test_only_the_node_where_it_hurts_least_is_told(self) -> None:
+class TestSuggestions:
+    def test_suggests_only_the_least_disruptive_node(self) -> None:
         told = helps(("removePods",), NEW, [small("a"), small("b")], there("x", "a", "2", 50), there("y", "b", "2", 20))
         assert told == ["removing default/y from b (1 pod of priority 20) opens b"]
 
-    def test_pods_of_the_same_kind_would_only_want_to_come_back(self) -> None:
+    def test_prefers_victims_that_are_not_replicas_of_the_pod(self) -> None:
         nodes = [small("a"), small("b")]
         alike, other = there("web-1", "a", "2").label(app="web"), there("y", "b", "2", 5)
         told = helps(("removePods",), NEW.label(app="web"), nodes, alike, other)
@@ -113,12 +113,12 @@ class TestWhatIsSaid:
 class TestPriority:
     KINDS = ("raisePriority", "preemptionPolicy")
 
-    def test_one_above_theirs_would_let_the_scheduler_evict_them(self) -> None:
+    def test_suggests_a_priority_above_the_victims(self) -> None:
         assert helps(self.KINDS, NEW, [small("a")], there("x", cpu="2", priority=50)) == [
             "a priority above 50, which would preempt default/x on a, opens a"
         ]
 
-    def test_one_that_may_not_preempt_would_have_to_be_allowed_to(self) -> None:
+    def test_suggests_allowing_preemption_if_the_policy_is_never(self) -> None:
         never = NEW.set("spec.preemptionPolicy", "Never")
         assert helps(self.KINDS, never, [small("a")], there("x", cpu="2")) == [
             "preemptionPolicy: PreemptLowerPriority, which would let it preempt default/x on a, opens a"
@@ -129,5 +129,5 @@ class TestPriority:
         ]
 
     @pytest.mark.parametrize("priority", [1_000_000_000, 2_000_001_000])
-    def test_there_is_none_above_those_of_the_system(self, priority: int) -> None:
+    def test_suggests_no_priority_above_system_priorities(self, priority: int) -> None:
         assert helps(self.KINDS, NEW, [small("a")], there("x", cpu="2", priority=priority)) == []

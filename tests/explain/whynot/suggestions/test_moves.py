@@ -1,4 +1,4 @@
-"""Pods in the way that would find a place on another node."""
+"""Suggestions to move pods to other nodes."""
 
 from __future__ import annotations
 
@@ -21,20 +21,20 @@ def nodes(**cpu: str) -> list[Any]:
     return [node(name).capacity(cpu=amount, memory="16Gi") for name, amount in cpu.items()]
 
 
-def test_a_pod_makes_room_by_going_where_it_fits() -> None:
+def test_suggests_moving_a_pod_to_a_node_where_it_fits() -> None:
     there = [pod("small").cpu("1").on("n1"), pod("large").cpu("3").on("n2")]
     assert moves(Cluster(nodes(n1="4", n2="4"), there), pod("a").cpu("4")) == [
         "moving default/small from n1 to n2, where it fits, opens n1"
     ]
 
 
-def test_the_place_is_looked_for_once_the_pod_has_its_own() -> None:
-    # n1 would take it back if the pod were not there by then, and n2 has no room.
+def test_searches_for_destinations_with_the_pending_pod_in_place() -> None:
+    # The victim would fit on n1 again if the pending pod were not counted there, and n2 has no room.
     there = [pod("small").cpu("2").on("n1"), pod("large").cpu("3").on("n2")]
     assert moves(Cluster(nodes(n1="4", n2="4"), there), pod("a").cpu("4")) == []
 
 
-def test_each_of_several_pods_finds_its_own_place() -> None:
+def test_finds_a_destination_for_each_victim() -> None:
     there = [pod("one").cpu("2").on("n1"), pod("two").cpu("2").on("n1")]
     assert moves(Cluster(nodes(n1="4", n2="2", n3="2"), there), pod("a").cpu("4")) == [
         "moving default/one to n2 and default/two to n3 from n1, where they fit, opens n1"
@@ -42,7 +42,7 @@ def test_each_of_several_pods_finds_its_own_place() -> None:
     assert moves(Cluster(nodes(n1="4", n2="3"), there), pod("a").cpu("4")) == []
 
 
-def test_the_other_filters_are_asked_as_well() -> None:
+def test_destinations_must_pass_all_filters() -> None:
     there = [pod("small").cpu("1").node_selector(pool="a").on("n1")]
     first, second = nodes(n1="4", n2="2")
     assert moves(Cluster([first.label(pool="a"), second], there), pod("a").cpu("4")) == []
@@ -56,12 +56,12 @@ def test_the_fewest_pods_are_moved() -> None:
     ]
 
 
-def test_pods_that_stay_with_their_node_are_not_moved() -> None:
+def test_does_not_move_pods_that_belong_to_the_node() -> None:
     there = [pod("agent").cpu("1").owned_by("DaemonSet", "agent").on("n1")]
     assert moves(Cluster(nodes(n1="4", n2="2"), there), pod("a").cpu("4")) == []
 
 
-def test_pods_of_its_own_kind_are_left_alone() -> None:
+def test_does_not_move_replicas_of_the_pod() -> None:
     def web(name: str) -> Any:
         return pod(name).label(app="web").cpu("1").requires_pods(pod_term(HOST, {"app": "web"}), anti=True)
 
@@ -69,7 +69,7 @@ def test_pods_of_its_own_kind_are_left_alone() -> None:
     assert moves(cluster, web("web-3")) == []
 
 
-def test_machines_are_told_which_pod_goes_where() -> None:
+def test_the_change_lists_each_pod_and_its_destination() -> None:
     there = [pod("one").cpu("2").on("n1"), pod("two").cpu("2").on("n1")]
     (move,) = [
         help_
@@ -80,7 +80,7 @@ def test_machines_are_told_which_pod_goes_where() -> None:
     assert move.nodes == ("n1",)
 
 
-def test_a_pod_that_is_gone_by_then_is_not_moved() -> None:
+def test_does_not_move_a_pod_that_was_deleted_meanwhile() -> None:
     cluster = Cluster(nodes(n1="4", n2="4"), [pod("small").cpu("1").on("n1")])
     bench = Verifier(cluster.state, cluster.profile, cluster.info(pod("a").cpu("4")))
     (found,) = victims(bench.survey(), "n1")
