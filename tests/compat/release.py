@@ -1,7 +1,8 @@
-"""Describes Berth's behaviour on the inputs in release_0_1/ as lines of text, one fact a line.
+"""Describes Berth's behaviour on the inputs in release_*/ as lines of text, one fact a line.
 
-A later version is compatible if it still produces every recorded line; it may add more. To record a new scenario, run
-this in a checkout of the release, never of a later version: `PYTHONPATH=. python path/to/release.py`.
+A later version is compatible if it still produces every recorded line; it may add more. Each release records only the
+facts that earlier ones lack. To record a new scenario, copy this folder into a checkout of the release, never of a
+later version, and run `python -m tests.compat.release RELEASE` there.
 """
 
 import io
@@ -16,10 +17,11 @@ from unittest.mock import patch
 
 import yaml
 
-from scheduler.cli.main import main
+from scheduler.cli.main import COMMANDS, main
+from tests.compat import interfaces
 
 INPUTS = Path(__file__).resolve().with_name("release_0_1")
-COMMANDS = ("", "run", "explain", "pending", "page", "simulate", "shadow", "demo", "config", "version")
+FOLDERS = {"0.1.0": INPUTS, "a4a5083": INPUTS.with_name("release_a4a5083")}
 DECISION_FIELDS = ("node", "status", "nominatedNode", "victims", "best")
 # The keys of these objects are node or plugin names, which are data and not part of the format.
 MAPS = (".feasible", ".infeasible", ".points", ".rejected", ".where", ".plugins", ".raw")
@@ -94,7 +96,7 @@ def case():
 
 def flags():
     """Yield each flag that `--help` lists, and each of its choices."""
-    for command in COMMANDS:
+    for command in ("", *COMMANDS):
         for usage in re.findall(r"^  (-.*?)(?:  |$)", berth(f"{command} --help"), re.MULTILINE):
             choices = ",".join(re.findall(r"\{(.*?)\}", usage)).split(",")
             for form in usage.split(", "):
@@ -116,7 +118,23 @@ SCENARIOS = {
     "config-default": lambda: values(json.loads(berth("config -o json"))),
     "config-tuned": lambda: values(json.loads(berth("config --config tuned.yaml -o json"))),
     "flags": flags,
+    "routes": interfaces.routes,
+    "api-keys": interfaces.api_keys,
+    "chart-values": interfaces.chart_values,
 }
+_LATER = "../release_a4a5083"
+_VOLCANO = f"-o json -f {_LATER}/volcano.yaml --volcano-conf {_LATER}/scheduler.conf"
+_GANGS = "--feature-gates GenericWorkload=true,TopologyAwareWorkloadScheduling=true"
+SINCE_A4A5083 = {
+    "json-volcano": partial(json_output, f"simulate {_VOLCANO}"),
+    "json-queues": partial(json_output, f"queues {_VOLCANO}"),
+    "json-podgroup": partial(json_output, f"explain podgroup train {_VOLCANO}"),
+    "json-devices": partial(json_output, f"simulate -o json -f {_LATER}/gpu.yaml"),
+    "json-gangs": partial(json_output, f"simulate -o json -f {_LATER}/gangs.yaml {_GANGS}"),
+    "snapshot-devices": partial(simulation, f"-f {_LATER}/gpu.tar.zst"),
+    "config-volcano": lambda: values(json.loads(berth(f"config -o json --volcano-conf {_LATER}/scheduler.conf"))),
+}
+SCENARIOS |= SINCE_A4A5083
 
 
 def observe(scenario):
@@ -125,12 +143,27 @@ def observe(scenario):
         return set(SCENARIOS[scenario]())
 
 
-def recording(scenario):
-    """Return the path of a scenario's recorded facts."""
-    return INPUTS / "expected" / f"{scenario}.txt"
+def recording(scenario, release):
+    """Return the path of the facts that a release added to a scenario."""
+    return FOLDERS[release] / "expected" / f"{scenario}.txt"
+
+
+def recorded(scenario):
+    """Return the facts that any release recorded for a scenario."""
+    paths = [recording(scenario, release) for release in FOLDERS]
+    return {fact for path in paths if path.exists() for fact in path.read_text().splitlines()}
+
+
+def record(release):
+    """Write the recordings that `release` does not have yet."""
+    for scenario in SCENARIOS:
+        if recording(scenario, release).exists() or (release == "0.1.0" and scenario in SINCE_A4A5083):
+            continue
+        if facts := observe(scenario) - recorded(scenario):
+            recording(scenario, release).write_text("".join(f"{fact}\n" for fact in sorted(facts)))
 
 
 if __name__ == "__main__":
-    for scenario in SCENARIOS:
-        if not recording(scenario).exists():
-            recording(scenario).write_text("".join(f"{fact}\n" for fact in sorted(observe(scenario))))
+    if len(sys.argv) != 2 or sys.argv[1] not in FOLDERS:
+        sys.exit(f"usage: python -m tests.compat.release {'|'.join(FOLDERS)}")
+    record(sys.argv[1])

@@ -1,6 +1,8 @@
 """Records and checks the Python surface of a release: modules, public names, class members and parameters.
 
-To record a release, run this in its checkout: `PYTHONPATH=. python path/to/surface.py > surface-VERSION.txt`.
+To record a release, run this in its checkout. The output omits what the given earlier recordings already hold:
+
+    PYTHONPATH=. python path/to/surface.py path/to/surface-0.1.0.txt ... > surface-VERSION.txt
 """
 
 import ast
@@ -22,6 +24,25 @@ def record(root):
             for dotted in dict.fromkeys([*_defined(body), *getattr(module, "__all__", ())]):
                 if (value := _lookup(module, dotted)) is not _MISSING:
                     yield " ".join(["", dotted, *_parameters(value)])
+
+
+def added(lines, earlier):
+    """Yield the lines that `earlier` does not have for the same module, each name below its module."""
+    known = set(_with_modules(earlier))
+    shown = None
+    for module, line in _with_modules(lines):
+        if (module, line) not in known:
+            if module != shown:
+                yield (shown := module)
+            if line != module:
+                yield line
+
+
+def _with_modules(lines):
+    module = None
+    for line in lines:
+        module = module if line.startswith(" ") else line
+        yield module, line
 
 
 def breaks(lines):
@@ -102,4 +123,5 @@ def _accepts(current, recorded):
 
 
 if __name__ == "__main__":
-    sys.stdout.writelines(f"{line}\n" for line in record(Path("scheduler")))
+    earlier = [line for name in sys.argv[1:] for line in Path(name).read_text().splitlines()]
+    sys.stdout.writelines(f"{line}\n" for line in added(record(Path("scheduler")), earlier))
