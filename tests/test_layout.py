@@ -1,20 +1,15 @@
-"""The tests mirror the package: what a module does is specified in the file of its name."""
+"""The tests mirror the source: each package with code has a folder of tests."""
 
 from __future__ import annotations
 
 import ast
 from pathlib import Path
 
-import pytest
-
-import scheduler
-
-PACKAGE = Path(scheduler.__file__).parent
-TESTS = Path(__file__).parent
+ROOT = Path(__file__).parents[1]
 
 
-def does_something(module: Path) -> bool:
-    """Whether any function of it has a body: protocols, types and constants have none."""
+def has_code(module: Path) -> bool:
+    """Return whether any function of the module has a body. Protocols, types and constants have none."""
     functions = (
         node
         for node in ast.walk(ast.parse(module.read_text(encoding="utf-8")))
@@ -27,14 +22,46 @@ def does_something(module: Path) -> bool:
     )
 
 
-MODULES = [path.relative_to(PACKAGE) for path in sorted(PACKAGE.rglob("*.py")) if does_something(path)]
+def untested_modules(root: Path) -> list[str]:
+    """Return the modules with code whose package has no test file in its mirrored folder.
+
+    A top-level module needs a file of its own name, because tests/ itself belongs to no package.
+    """
+    untested = []
+    for module in sorted((root / "scheduler").rglob("*.py")):
+        package = module.parent.relative_to(root / "scheduler")
+        pattern = "test_*.py" if package.parts else f"test_{module.name}"
+        if not any((root / "tests" / package).glob(pattern)) and has_code(module):
+            untested.append(module.relative_to(root).as_posix())
+    return untested
 
 
-def test_there_are_modules_that_do_something() -> None:
-    assert Path("cycle/algorithm.py") in MODULES
-    assert Path("cycle/journal.py") not in MODULES
+def test_every_package_with_code_has_tests() -> None:
+    assert has_code(ROOT / "scheduler/cycle/algorithm.py")
+    untested = untested_modules(ROOT)
+    assert not untested, "scheduler/a/b.py needs tests in tests/a/. These have none:\n" + "\n".join(untested)
 
 
-@pytest.mark.parametrize("module", MODULES, ids=str)
-def test_every_module_has_a_specification_of_its_own(module: Path) -> None:
-    assert (TESTS / module.parent / f"test_{module.name}").is_file()
+def test_all_untested_modules_are_reported(tmp_path: Path) -> None:
+    code = "def f():\n    return 1\n"
+    files = {
+        "scheduler/mirrored.py": code,
+        "tests/test_mirrored.py": "",
+        "scheduler/top.py": code,
+        "scheduler/tested/one.py": code,
+        "tests/tested/test_package.py": "",
+        "scheduler/tested/nested/one.py": code,
+        "scheduler/bare/one.py": code,
+        "scheduler/bare/two.py": f"async {code}",
+        "scheduler/bare/protocol.py": 'class P:\n    def f(self):\n        """No body."""\n',
+        "tests/bare/helper.py": "",
+    }
+    for name, text in files.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(text)
+    assert untested_modules(tmp_path) == [
+        "scheduler/bare/one.py",
+        "scheduler/bare/two.py",
+        "scheduler/tested/nested/one.py",
+        "scheduler/top.py",
+    ]
