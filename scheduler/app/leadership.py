@@ -61,6 +61,11 @@ class Leadership:
         return self._elector.write_window if self._began else 0.0
 
     @property
+    def denial(self) -> str:
+        """Why the API server denied the latest request for the lease, or "" if it did not."""
+        return self._elector.denial
+
+    @property
     def check(self) -> Check:
         """A health check that fails if the lease has expired but the process has not exited."""
         return Check("leaderElection", self._wrong)

@@ -31,6 +31,7 @@ __all__ = ["LeaderElector", "LeaseSettings", "identity"]
 log = logging.getLogger(__name__)
 
 _JITTER = 1.2
+_DENIED = (401, 403)
 
 
 def identity() -> str:
@@ -86,6 +87,13 @@ def _uptime() -> float:
     return time.clock_gettime(time.CLOCK_BOOTTIME) if sys.platform == "linux" else time.monotonic()
 
 
+def _denial(error: Exception) -> str:
+    """Describe a 401 or 403 response. Return "" for any other error."""
+    if isinstance(error, ApiError) and error.status in _DENIED:
+        return f"access was denied, which is expected during an uninstall ({error})"
+    return ""
+
+
 class _Stopwatch:
     """Measures the time since its creation, by the event loop's clock or the system's, whichever has advanced more.
 
@@ -132,6 +140,7 @@ class LeaderElector:
         self._duration = int(settings.lease_duration)  # the Lease stores whole seconds
         self._term = min(settings.renew_deadline, self._duration)
         self._reported = ""
+        self._denial = ""
         collection = f"/apis/coordination.k8s.io/v1/namespaces/{quote(settings.namespace, safe='')}/leases"
         self._collection = collection
         self._path = f"{collection}/{quote(settings.name, safe='')}"
@@ -156,6 +165,11 @@ class LeaderElector:
         """Seconds until another candidate may take the lease; 0 unless this candidate leads."""
         left = self._term_left()
         return left + self._duration - self._term if left > 0 else 0.0
+
+    @property
+    def denial(self) -> str:
+        """A description of the 401 or 403 response to the latest attempt, or "" if it had none."""
+        return self._denial
 
     async def run(self, on_started: Callable[[], Awaitable[None]], on_lost: Callable[[], None]) -> None:
         """Wait for the lease, call ``on_started``, renew until the lease is lost, call ``on_lost``.
@@ -187,7 +201,8 @@ class LeaderElector:
                         if not exc.is_conflict:
                             raise
         except (ApiError, TransportError, TimeoutError, msgspec.MsgspecError) as exc:
-            log.error("failed to release lease %s: %s", self._name(), str(exc) or type(exc).__name__)
+            reason = _denial(exc) or str(exc) or type(exc).__name__
+            log.error("failed to release lease %s, so it expires within %d s: %s", self._name(), self._duration, reason)
             return False
 
     async def _acquire(self) -> None:
@@ -237,9 +252,10 @@ class LeaderElector:
         try:
             async with asyncio.timeout(limit):
                 held = await self._acquire_or_renew()
+            self._denial = ""
         except (ApiError, TransportError, TimeoutError, msgspec.MsgspecError) as exc:
             log.warning("lease %s: %s", self._name(), str(exc) or type(exc).__name__)
-            held = False
+            held, self._denial = False, _denial(exc)
         self._report()
         return held
 

@@ -36,6 +36,7 @@ class Parts:
         self.order: list[str] = []
         self.times: dict[str, float] = {}
         self.unfinished = unfinished
+        self.denial = ""
         self.extenders = [self]
         self.waiting = [self]
         self.server_closed = asyncio.Event()
@@ -162,6 +163,36 @@ async def test_the_lease_is_released_only_if_no_write_can_still_land(end, status
     asyncio.get_running_loop().call_later(after, permit.finish, status)
     assert ("lease" in await end(Parts(), fence=fence)) is released
     assert not fence.is_open
+
+
+class Stalled(Parts):
+    """Parts whose binds or queued writes never end."""
+
+    def __init__(self, stalled: str) -> None:
+        super().__init__(unfinished=3 if stalled == "binds" else 0)
+
+    async def settle(self, within: float) -> int:
+        await asyncio.sleep(within if self.unfinished else 0)
+        return self.unfinished
+
+    async def drain(self, within: float) -> bool:
+        await asyncio.sleep(within)
+        return False
+
+
+@pytest.mark.looptime
+@pytest.mark.parametrize("stalled", ["binds", "writes"])
+@pytest.mark.parametrize("cause", ["access denied", "lease lost"])
+async def test_waiting_ends_when_writes_become_futile(end, caplog, stalled: str, cause: str) -> None:
+    loop, parts = asyncio.get_running_loop(), Stalled(stalled)
+    if cause == "access denied":
+        loop.call_later(1, setattr, parts, "denial", "access was denied")
+    await end(parts, fence=WriteFence(lambda: 0.0 if cause == "lease lost" and loop.time() >= 1 else 15.0))
+    assert loop.time() == pytest.approx(1, abs=0.1)
+    if stalled == "binds":
+        assert "lease" not in parts.order
+        reason = parts.denial or "a write may still take effect"
+        assert caplog.messages == [f"the lease is left to expire, because {reason}"]
 
 
 def serve_backlog(server, kind: str, tmp_path) -> dict[str, Any]:

@@ -252,6 +252,31 @@ async def test_releasing_gives_up_after_half_the_renew_deadline(leases):
     assert now() == pytest.approx(8)
 
 
+@pytest.mark.parametrize(("code", "denied"), [(401, True), (403, True), (500, False)])
+async def test_denied_access_is_reported_until_a_renewal_succeeds(leases, code, denied):
+    candidate = Candidate(leases, "me")
+    await asyncio.sleep(1)
+    leases.trouble = ApiError(code, message="no")
+    await asyncio.sleep(2)
+    assert bool(candidate.elector.denial) is denied
+    leases.trouble = None
+    await asyncio.sleep(1)
+    assert candidate.elector.denial == ""
+    await candidate.stop()
+
+
+async def test_a_denied_release_logs_the_cause_and_the_consequence(leases, caplog):
+    candidate = Candidate(leases, "me")
+    await asyncio.sleep(1)
+    await candidate.stop()
+    leases.trouble = ApiError(401, message="Unauthorized")
+    assert not await candidate.elector.release()
+    assert caplog.messages[-1] == (
+        "failed to release lease berth-system/berth, so it expires within 15 s: "
+        "access was denied, which is expected during an uninstall (Unauthorized)"
+    )
+
+
 async def test_a_lease_that_can_not_be_read_is_no_crash(leases):
     leases.lease = {"metadata": {}, "spec": {"leaseTransitions": "many"}}
     candidate = Candidate(leases, "me")
