@@ -98,6 +98,16 @@ async def test_a_scheduler_that_does_not_answer_is_asked_less_often(browser):
         page.problems.clear()
 
 
+async def test_an_error_message_disappears_even_if_the_data_has_not_changed(browser):
+    async with opened(browser, small(), "cluster") as page:
+        shown = "document.querySelector('main').innerText.includes('temporarily unavailable')"
+        page.api.broken = True
+        await page.until(shown)
+        page.api.broken = False
+        await page.until(f"!{shown}")
+        page.problems.clear()
+
+
 async def test_filters_are_in_the_address_and_come_from_it(browser):
     async with opened(browser, small(), "decisions?result=Unschedulable&namespace=data", VIEWS["decisions"]) as page:
         results = "[...new Set([...document.querySelectorAll('.decisions .badge')].map((badge) => badge.textContent))]"

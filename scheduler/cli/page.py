@@ -28,6 +28,8 @@ URL like a password. Press Ctrl-C to stop.
 
 Exit status: 0 when stopped, 1 if the scheduler cannot be queried, 2 for invalid flags.
 """
+_PAGE_TIMEOUT = 5.0
+"""Seconds that a request waits for a leader. The page then shows the error, and keeps polling."""
 
 
 def add_parser(subparsers: SubParsers) -> None:
@@ -67,14 +69,15 @@ def main(namespace: argparse.Namespace) -> int:
 
 
 async def _serve(namespace: argparse.Namespace) -> None:
-    from scheduler.cli.remote import connection_of, way_of
-    from scheduler.remote.api_client import DecisionsClient
-    from scheduler.remote.ui_proxy import PageProxy, Reconnecting
+    from scheduler.cli.remote import asking, connection_of, way_of
+    from scheduler.remote.reconnect import Reconnecting
+    from scheduler.remote.ui_proxy import PageProxy
 
     connection = await connection_of(namespace)
-    requests = Reconnecting(lambda: way_of(namespace, connection))
+    async with asking(namespace, connection) as scheduler:
+        await scheduler.overview()  # report missing permissions here, not in the browser
+    requests = Reconnecting(lambda: way_of(namespace, connection), timeout=_PAGE_TIMEOUT)
     try:
-        await DecisionsClient(requests).overview()  # report missing permissions here, not in the browser
         proxy = PageProxy(requests)
         async with proxy.serving(namespace.port):
             print(proxy.address, flush=True)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from contextlib import asynccontextmanager
 from typing import TYPE_CHECKING
 
+from scheduler.cli.errors import note
 from scheduler.cli.parsers import port
 
 if TYPE_CHECKING:
@@ -81,6 +82,15 @@ def way_of(namespace: argparse.Namespace, connection: Connection) -> AbstractAsy
 async def asking(namespace: argparse.Namespace, connection: Connection) -> AsyncIterator[DecisionsClient]:
     """Yield a client for the scheduler that the flags select. Raises ReachError."""
     from scheduler.remote.api_client import DecisionsClient
+    from scheduler.remote.reconnect import FAILOVER_TIMEOUT, Reconnecting
 
-    async with way_of(namespace, connection) as requests:
+    requests = Reconnecting(
+        lambda: way_of(namespace, connection),
+        timeout=FAILOVER_TIMEOUT,
+        on_wait=lambda: note(f"Waiting up to {FAILOVER_TIMEOUT:g} s for a leader."),
+        same_leader=True,
+    )
+    try:
         yield DecisionsClient(requests)
+    finally:
+        await requests.close()

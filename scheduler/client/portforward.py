@@ -8,7 +8,7 @@ message is its channel: 0 for data and 1 for errors. The first message on each c
 from __future__ import annotations
 
 import asyncio
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from typing import TYPE_CHECKING, Final
 from urllib.parse import quote
 
@@ -32,6 +32,8 @@ _PORT_SIZE: Final = 2
 _CHUNK_SIZE: Final = 2**15
 _MAX_MESSAGE_SIZE: Final = 2**24
 _BAD_REQUEST: Final = 400
+_CLOSE_TIME: Final = 1.0
+"""Seconds to wait for the peer to confirm a close. A node that has failed never does."""
 
 
 class ForwardError(Exception):
@@ -102,7 +104,8 @@ async def forward(
                 raise ForwardError(f"the API server does not support {_PROTOCOL}")
             yield Forward(socket)
         finally:
-            await socket.close()
+            with suppress(TimeoutError):
+                await asyncio.wait_for(socket.close(), _CLOSE_TIME)
 
 
 async def _handshake_error(connection: Connection, path: str, error: aiohttp.WSServerHandshakeError) -> Exception:

@@ -316,6 +316,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "ParkedPods": "UnschedulablePods",
     },
     "scheduler.remote.api_client": {"Asking": "DecisionsClient"},
+    "scheduler.remote.ui_proxy": {"Reconnecting": "scheduler.remote.reconnect.Reconnecting"},
     "scheduler.shadow": {"orders": "scheduler.shadow.bind_order"},
     "scheduler.testing.hints": {"Heard": "ObservedEvent"},
     "scheduler.testing.warmup": {"rehearsal": "warm_up"},

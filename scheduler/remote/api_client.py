@@ -115,14 +115,14 @@ class DecisionsClient:
         """Return a node and its pods."""
         return await self._view(f"/nodes/{quote(name, safe='')}", NodePods)
 
-    async def _view(self, path: str, shown: type[V]) -> V:
+    async def _view(self, path: str, view: type[V]) -> V:
         path = f"/explain/v1{path}"
-        answer = await self._requests.get(path)
+        response = await self._requests.get(path)
         try:
-            body = unpacked(answer)
-            if answer.status != _OK:
-                raise _refusal(answer.status, body, path.partition("?")[0])
-            return msgspec.json.decode(body, type=shown)
+            body = unpacked(response)
+            if response.status != _OK:
+                raise _refusal(response.status, body, path.partition("?")[0])
+            return msgspec.json.decode(body, type=view)
         except (msgspec.MsgspecError, MalformedResponseError) as exc:
             raise ReachError(f"{path}: the response cannot be decoded: {exc}") from exc
 

@@ -38,8 +38,8 @@ async def at_address(
         raise ReachError(f"--server {server}: not of the form https://HOST:PORT")
     if unverified and not _is_loopback(url.host):
         raise ReachError(
-            f"--insecure-skip-tls-verify is for a scheduler on this machine; {url.host} is unverified and would get "
-            "your credentials: give --certificate-authority FILE"
+            f"--insecure-skip-tls-verify is allowed only for a scheduler on this machine, because {url.host} would get "
+            "your credentials without being verified: use --certificate-authority FILE"
         )
     pool = ConnectionPool(
         str(url.origin()),
@@ -87,5 +87,5 @@ class _Direct:
             message = str(exc) or "no response within 30 s"
             advice = ""
             if "CERTIFICATE_VERIFY_FAILED" in message:
-                advice = "\nits certificate may be self-signed: give --certificate-authority FILE"
+                advice = "\nits certificate may be self-signed: use --certificate-authority FILE"
             raise ReachError(f"--server {self._server}: {message}{advice}") from exc

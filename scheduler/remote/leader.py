@@ -12,9 +12,11 @@ with the same fingerprint check.
 from __future__ import annotations
 
 import asyncio
+import random
 import socket
 from contextlib import AsyncExitStack, asynccontextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime, timedelta
 from typing import TYPE_CHECKING, Final, Protocol
 from urllib.parse import quote
 
@@ -38,11 +40,22 @@ PORT: Final = 10259
 SELECTOR: Final = "app.kubernetes.io/name=berth,app.kubernetes.io/component=scheduler"
 
 _PORT_NAME: Final = "https"
-_FORBIDDEN: Final = 403
+_UNAUTHORIZED, _FORBIDDEN = 401, 403
+_RECENT: Final = timedelta(minutes=2)
+"""A Lease that has not been renewed for longer is abandoned. This allows for a failover and for clock skew."""
+_HANDOVER: Final = timedelta(seconds=20)
+"""For this long after a Lease is released, the next leader is expected. Later, leader election may be off."""
 
 
 class ReachError(Exception):
-    """The scheduler cannot be reached. The message says why, and which permission or flag is missing."""
+    """The scheduler cannot be reached. The message says why, and which permission or flag is missing.
+
+    `transient` is true if a failover can cause the error, so that a new connection may succeed shortly.
+    """
+
+    def __init__(self, *args: object, transient: bool = False) -> None:
+        super().__init__(*args)
+        self.transient = transient
 
 
 class NoSchedulerError(ReachError):
@@ -82,19 +95,23 @@ class Found:
     pin: str = ""
     #: The scheduler is a process on this machine instead of a pod.
     local: bool = False
+    #: The Lease was renewed recently, so a failure to reach this pod may be a failover.
+    active: bool = False
 
     def __str__(self) -> str:
         """Name the scheduler for messages."""
         return "the scheduler on this machine" if self.local else f"pod {self.namespace}/{self.pod}"
 
 
-class _Meta(msgspec.Struct):
+class _Meta(msgspec.Struct, rename="camel"):
     name: str = ""
     annotations: dict[str, str] | None = None
+    deletion_timestamp: str | None = None
 
 
 class _LeaseSpec(msgspec.Struct, rename="camel"):
     holder_identity: str | None = None
+    renew_time: datetime | None = None
 
 
 class _Lease(msgspec.Struct):
@@ -147,9 +164,11 @@ async def _forwarded(connection: Connection, found: Found, stack: AsyncExitStack
         return await stack.enter_async_context(forward(connection, found.namespace, found.pod, found.port))
     except ApiError as exc:
         rule = Rule("", "pods/portforward", ("get", "create"), found.namespace)
-        raise _refused(f"no port of {found} can be forwarded", exc, rule) from exc
+        error = _refused(f"cannot forward a port of {found}", exc, rule)
+        error.transient = found.active and exc.status not in (_UNAUTHORIZED, _FORBIDDEN)
+        raise error from exc
     except (TransportError, ForwardError) as exc:
-        raise ReachError(f"{found}, port {found.port}: {exc}") from exc
+        raise ReachError(f"{found}, port {found.port}: {exc}", transient=found.active) from exc
 
 
 async def _on_loopback(found: Found, stack: AsyncExitStack) -> Carrier:
@@ -158,7 +177,7 @@ async def _on_loopback(found: Found, stack: AsyncExitStack) -> Carrier:
     except OSError as exc:
         raise NoSchedulerError(
             f"{found} holds the Lease, but nothing listens on 127.0.0.1:{found.port}\n"
-            "if it is still running, give its --secure-port as --scheduler-port, or its address as --server"
+            "if it is still running, set --scheduler-port to its --secure-port, or --server to its address"
         ) from exc
     stack.callback(writer.transport.abort)
     return StreamCarrier(reader, writer)
@@ -166,12 +185,23 @@ async def _on_loopback(found: Found, stack: AsyncExitStack) -> Carrier:
 
 async def find(session: Session, place: Place) -> Found:
     """Return the leader's pod, or any scheduler pod if there is no leader. Raises ReachError or NoSchedulerError."""
-    lease = await _lease(session, place)
-    pin = (lease.metadata.annotations or {}).get(SERVING_CERTIFICATE, "") if lease is not None else ""
-    holder = (lease.spec.holder_identity or "") if lease is not None else ""
-    host = holder.rpartition("_")[0] or holder
-    if not host:
-        return await _by_labels(session, place)
+    lease = await _lease(session, place) or _Lease()
+    renewed = lease.spec.renew_time
+    age = timedelta.max if renewed is None else datetime.now(UTC) - renewed.astimezone(UTC)
+    active = age < _RECENT
+    pin = (lease.metadata.annotations or {}).get(SERVING_CERTIFICATE, "")
+    holder = lease.spec.holder_identity or ""
+    if host := holder.rpartition("_")[0] or holder:
+        return replace(await _holder(session, place, host, pin, active=active), active=active)
+    pods = await _labelled(session, place)
+    starting = active and all(pod.status.phase == "Pending" for pod in _may_lead(pods))
+    if _may_lead(pods) and (starting or abs(age) < _HANDOVER):
+        raise NoSchedulerError(f"no replica holds the Lease {place.namespace}/{place.lease} yet", transient=True)
+    return replace(_any_running(place, pods), active=active)
+
+
+async def _holder(session: Session, place: Place, host: str, pin: str, *, active: bool) -> Found:
+    """Return the Lease's holder, whose host name is `host`."""
     try:
         body = await session.request("GET", _pods(place) + f"/{quote(host, safe='')}")
         return _found(place, msgspec.json.decode(body, type=_Pod), pin)
@@ -182,7 +212,7 @@ async def find(session: Session, place: Place) -> Found:
             raise ReachError(f"pod {place.namespace}/{host}: {exc}") from exc
     except TransportError as exc:
         raise ReachError(str(exc)) from exc
-    return await _on_host(session, place, host, pin)
+    return await _on_host(session, place, host, pin, active=active)
 
 
 async def _lease(session: Session, place: Place) -> _Lease | None:
@@ -194,28 +224,32 @@ async def _lease(session: Session, place: Place) -> _Lease | None:
         if exc.is_not_found:
             return None
         rule = Rule("coordination.k8s.io", "leases", ("get",), place.namespace, place.lease)
-        raise _refused(
-            f"the Lease {place.namespace}/{place.lease} cannot be read to find the leader", exc, rule
-        ) from exc
+        raise _refused(f"cannot read the Lease {place.namespace}/{place.lease} to find the leader", exc, rule) from exc
     except TransportError as exc:
         raise ReachError(str(exc)) from exc
 
 
-async def _by_labels(session: Session, place: Place) -> Found:
-    """Return any running pod with the scheduler's labels; without a leader, all are equivalent."""
-    running = [pod for pod in await _labelled(session, place) if pod.status.phase == "Running"]
+def _any_running(place: Place, pods: list[_Pod]) -> Found:
+    """Return one of the running pods. The choice is random, so that a retry after a standby tries the others."""
+    running = [pod for pod in pods if pod.status.phase == "Running"]
     if not running:
         raise NoSchedulerError(
             f"no Berth in namespace {place.namespace}: neither a Lease {place.lease} with a holder, nor a running pod "
             f"labelled {place.selector}\n"
             "set --scheduler-namespace and --lease-name, or --server URL for a scheduler outside the cluster"
         )
-    return _found(place, min(running, key=lambda pod: pod.metadata.name), "")
+    return _found(place, random.choice(_may_lead(running) or running), "")
 
 
-async def _on_host(session: Session, place: Place, host: str, pin: str) -> Found:
-    """Return the leader that goes by its host's name: a pod on the host's network, or a process on this machine."""
-    for pod in await _labelled(session, place):
+def _may_lead(pods: list[_Pod]) -> list[_Pod]:
+    """Return the pods that are neither finished nor being deleted."""
+    return [pod for pod in pods if pod.status.phase in ("Pending", "Running") and not pod.metadata.deletion_timestamp]
+
+
+async def _on_host(session: Session, place: Place, host: str, pin: str, *, active: bool) -> Found:
+    """Return a holder that is not named after a pod: a pod on the host network, or a process on this machine."""
+    pods = await _labelled(session, place)
+    for pod in pods:
         if pod.status.phase == "Running" and host in (pod.spec.node_name, pod.spec.hostname):
             return _found(place, pod, pin)
     if pin and host == socket.gethostname():  # any local user can listen on the port, so the pin is required
@@ -223,7 +257,8 @@ async def _on_host(session: Session, place: Place, host: str, pin: str) -> Found
     raise NoSchedulerError(
         f"the Lease {place.namespace}/{place.lease} is held by {host}, which is not a pod in that namespace: "
         "Berth runs outside of the cluster, or has just exited\n"
-        f"--server https://{host}:{PORT} connects to it directly"
+        f"--server https://{host}:{PORT} connects to it directly",
+        transient=active and bool(_may_lead(pods)),
     )
 
 
@@ -233,7 +268,7 @@ async def _labelled(session: Session, place: Place) -> list[_Pod]:
         return msgspec.json.decode(body, type=_PodList).items
     except ApiError as exc:
         rule = Rule("", "pods", ("get", "list"), place.namespace)
-        raise _refused(f"Berth's pods in namespace {place.namespace} can't be listed", exc, rule) from exc
+        raise _refused(f"cannot list Berth's pods in namespace {place.namespace}", exc, rule) from exc
     except TransportError as exc:
         raise ReachError(str(exc)) from exc
 
@@ -275,22 +310,37 @@ def _refused(what: str, problem: ApiError, rule: Rule) -> ReachError:
 
 
 class _Tunnelled:
-    """Requests through a tunnel, with the user's credentials."""
+    """Sends requests to the leader through a tunnel, with the user's credentials."""
 
     def __init__(self, connection: Connection, found: Found, tunnel: Tunnel) -> None:
         self._connection = connection
         self._found = found
         self._tunnel = tunnel
+        self._lock = asyncio.Lock()
+        self._failure = ""
 
     async def get(self, path: str, *, known: str = "") -> HttpResponse:
-        """Send a GET request and return the response. Raises ReachError."""
+        """Send a GET request and return the response. Raises ReachError, also if a standby responds."""
         found = self._found
-        try:
-            return await self._tunnel.get(path, {**await self._connection.authorize(), **conditions(known)})
-        except UnexpectedPeerError as exc:
-            raise ReachError(
-                f"{found} is not the leader that wrote its certificate to the Lease, or has "
-                f"just renewed it: {exc}\nnothing was sent to it; try again in a few seconds"
-            ) from exc
-        except (TransportError, ForwardError) as exc:
-            raise ReachError(f"{found}, port {found.port}: {exc}") from exc
+        headers = {**await self._connection.authorize(), **conditions(known)}
+        async with self._lock:
+            # A failed tunnel is not used again: a late response would be taken for that of the next request.
+            if self._failure:
+                raise ReachError(self._failure, transient=found.active)
+            try:
+                response = await self._tunnel.get(path, headers)
+            except UnexpectedPeerError as exc:
+                raise ReachError(
+                    f"{found} does not have the certificate that the leader wrote to the Lease: {exc}\n"
+                    "nothing was sent to it; it may have just restarted or renewed its certificate",
+                    transient=found.active,
+                ) from exc
+            except (TransportError, ForwardError) as exc:
+                self._failure = f"{found}, port {found.port}: {exc}"
+                raise ReachError(self._failure, transient=found.active) from exc
+        if response.leader == "false":
+            raise NoSchedulerError(
+                f"{found} is a standby\nif no failover is in progress, check --lease-name and the pod's log",
+                transient=True,
+            )
+        return response

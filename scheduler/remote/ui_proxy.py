@@ -7,27 +7,25 @@ browser's command line, so the browser is started with a single-use path that re
 
 from __future__ import annotations
 
-import asyncio
 import hmac
 import re
 import secrets
 import socket
-from contextlib import AsyncExitStack, asynccontextmanager
+from contextlib import asynccontextmanager
 from typing import TYPE_CHECKING, Final
 
 import msgspec
 from aiohttp import web
 
+from scheduler.client.auth import AuthError
 from scheduler.client.transport.http1 import MalformedResponseError, unpacked
 from scheduler.remote.leader import ReachError
 from scheduler.server.documents import takes_gzip
 from scheduler.server.page.handler import PATH, serve_page
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncIterator, Callable
-    from contextlib import AbstractAsyncContextManager
+    from collections.abc import AsyncIterator
 
-    from scheduler.client.transport.http1 import HttpResponse
     from scheduler.remote.leader import Requests
 
 _API: Final = "/explain/v1/"
@@ -78,7 +76,7 @@ class PageProxy:
         if request.headers.get("Host", "") not in (f"127.0.0.1:{self._port}", f"localhost:{self._port}"):
             return _refused(421, "unexpected Host header")
         if request.method not in ("GET", "HEAD"):
-            return _refused(405, "only reads are forwarded")
+            return _refused(405, "only GET and HEAD requests are allowed")
         first, slash, rest = request.path[1:].partition("/")
         if self._once and not slash and hmac.compare_digest(first.encode(), self._once.encode()):
             self._once = ""
@@ -103,7 +101,9 @@ class PageProxy:
             )
             packed = takes_gzip(request.headers.get("Accept-Encoding", ""))
             body, coding = (upstream.body, upstream.encoding) if packed else (unpacked(upstream), "")
-        except (ReachError, MalformedResponseError) as exc:
+        except ReachError as exc:
+            return _refused(503 if exc.transient else 502, str(exc))
+        except (AuthError, MalformedResponseError) as exc:
             return _refused(502, str(exc))
         forwarded = {"ETag": upstream.etag, "Content-Encoding": coding}
         headers = {**_HEADERS, "Vary": "Accept-Encoding", **{name: value for name, value in forwarded.items() if value}}
@@ -116,42 +116,3 @@ def _refused(status: int, what: str) -> web.Response:
     """Return an error response in the decisions API's format."""
     body = msgspec.json.encode({"error": what, "code": "proxy"})
     return web.Response(status=status, body=body, content_type="application/json", headers=_HEADERS)
-
-
-class Reconnecting:
-    """A client that connects on demand and reconnects after a failure.
-
-    `way` returns a context manager that opens one connection.
-    """
-
-    def __init__(self, way: Callable[[], AbstractAsyncContextManager[Requests]]) -> None:
-        self._way = way
-        self._turn = asyncio.Lock()
-        self._stack = AsyncExitStack()
-        self._requests: Requests | None = None
-
-    async def get(self, path: str, *, known: str = "") -> HttpResponse:
-        """Send a GET request and return the response. Raises ReachError."""
-        requests = await self._open()
-        try:
-            return await requests.get(path, known=known)
-        except ReachError:
-            await self._close(requests)
-            raise
-
-    async def close(self) -> None:
-        """Close the connection."""
-        await self._close(self._requests)
-
-    async def _open(self) -> Requests:
-        async with self._turn:
-            if self._requests is None:
-                self._requests = await self._stack.enter_async_context(self._way())
-            return self._requests
-
-    async def _close(self, requests: Requests | None) -> None:
-        """Close the connection of `requests`, unless it has already been replaced."""
-        async with self._turn:
-            if requests is not None and requests is self._requests:
-                self._requests = None
-                await self._stack.aclose()

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import socket
+import time
 from contextlib import asynccontextmanager
 
+from scheduler.client.events import micro_time
 from scheduler.client.transport.tunnel import fingerprint
 from scheduler.remote.leader import SERVING_CERTIFICATE
 from scheduler.server.endpoints import Endpoints
@@ -54,9 +56,12 @@ async def scheduler(judge=None, **files):
             await server.stop()
 
 
-def lease(holder=HOLDER, certificate=b""):
+def lease(holder=HOLDER, certificate=b"", *, age=None):
+    """Return a Lease that was renewed `age` seconds ago, or never."""
+    renewed = None if age is None else micro_time(time.time() - age)
     notes = {SERVING_CERTIFICATE: fingerprint(certificate)} if certificate else {}
-    return {"metadata": {"name": "berth", "annotations": notes}, "spec": {"holderIdentity": holder}}
+    spec = {"holderIdentity": holder, "renewTime": renewed}
+    return {"metadata": {"name": "berth", "annotations": notes}, "spec": spec}
 
 
 def pod(name="berth-0", *, port=10259, node="n1", phase="Running"):

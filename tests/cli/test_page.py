@@ -77,7 +77,7 @@ async def test_serves_the_ui_and_its_data_at_the_printed_url(requests, capsys):
         assert (await fetched(address))[1].startswith("<!doctype html>")
         status, body = await fetched(address.removesuffix("page") + "explain/v1/overview")
         assert (status, "kubernetesVersion" in body) == (200, True)
-        assert (requests.ways, requests.open) == (1, 1)
+        assert requests.open == 1
     assert requests.open == 0
 
 

@@ -49,7 +49,7 @@ def ways(monkeypatch: pytest.MonkeyPatch) -> list[Any]:
 @asynccontextmanager
 async def scheduler() -> AsyncIterator[Any]:
     class Requests:
-        async def get(self, path: str) -> HttpResponse:
+        async def get(self, path: str, *, known: str = "") -> HttpResponse:
             return HttpResponse(200, msgspec.json.encode(FakeDecisions().overview()))
 
     yield Requests()

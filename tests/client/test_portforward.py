@@ -5,12 +5,14 @@ from __future__ import annotations
 import asyncio
 
 import pytest
+from aiohttp import ClientWebSocketResponse, web
 
+from scheduler.client import portforward
 from scheduler.client.auth import Connection
 from scheduler.client.errors import ApiError, TransportError
 from scheduler.client.portforward import ForwardError, forward
 from tests.fakes.apiserver import reply, status
-from tests.fakes.portforward import forwarding
+from tests.fakes.portforward import PROTOCOL, forwarding
 from tests.fakes.ports import free_port
 
 PATH = "/api/v1/namespaces/kube-system/pods/berth-0/portforward"
@@ -39,6 +41,25 @@ async def test_bytes_go_both_ways_without_the_port_numbers(server, echo, apart):
         assert await carrier.receive() == b"HELLO"
         await carrier.send(b"end")
         assert await carrier.receive() == b""
+
+
+async def test_closing_does_not_wait_for_a_silent_peer(server, monkeypatch):
+    never = asyncio.Event()
+
+    async def close(_socket):
+        await never.wait()
+
+    async def accept(request):
+        socket = web.WebSocketResponse(protocols=(PROTOCOL,))
+        await socket.prepare(request)
+        await socket.receive()
+        return socket
+
+    server.on("GET", PATH, accept)
+    monkeypatch.setattr(portforward, "_CLOSE_TIME", 0.01)
+    monkeypatch.setattr(ClientWebSocketResponse, "close", close)
+    async with asyncio.timeout(30), forward(server.connection, "kube-system", "berth-0", 10259) as carrier:
+        assert isinstance(carrier, portforward.Forward)
 
 
 async def test_much_is_sent_in_pieces(server, echo):

@@ -53,7 +53,7 @@ async def test_answers_come_compressed_and_what_has_not_changed_does_not_come_ag
 
 async def test_one_that_cannot_be_verified_gets_no_credentials():
     async with scheduler() as (berth, _), at_address(JANE, f"https://127.0.0.1:{berth.port}") as requests:
-        with pytest.raises(ReachError, match="give --certificate-authority FILE"):
+        with pytest.raises(ReachError, match="use --certificate-authority FILE"):
             await DecisionsClient(requests).overview()
 
 
@@ -68,7 +68,7 @@ async def test_on_this_machine_that_can_be_waived():
 @pytest.mark.parametrize(
     ("server", "flags", "problem"),
     [
-        ("https://berth.example.com:10259", {"unverified": True}, "is unverified"),
+        ("https://berth.example.com:10259", {"unverified": True}, "without being verified"),
         ("http://127.0.0.1:10259", {}, "not of the form https://HOST:PORT"),
         ("127.0.0.1:10259", {}, "not of the form"),
         ("https://127.0.0.1:1", {"authority": "/nowhere/ca.crt"}, "--certificate-authority /nowhere/ca.crt"),

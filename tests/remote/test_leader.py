@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import socket
+from unittest.mock import AsyncMock
 
 import pytest
 
 from scheduler.client.auth import Connection
 from scheduler.client.transport.http1 import unpacked
 from scheduler.client.transport.session import Session
+from scheduler.client.transport.tunnel import Tunnel
 from scheduler.remote.api_client import DecisionsClient, RefusedError
 from scheduler.remote.leader import NoSchedulerError, Place, ReachError, find, through_api_server
 from tests.app.explaining import LEASE, PODS, Judge, lead_to, lease, pod, scheduler
@@ -51,11 +53,11 @@ class TestFinding:
         assert server.requests[-1].query["labelSelector"].startswith("app.kubernetes.io/name=berth")
 
     @pytest.mark.parametrize("answer", [status(404, "NotFound", "no lease"), reply(lease(""))])
-    async def test_without_a_leader_any_running_pod_will_do_and_nothing_is_known_of_its_certificate(
-        self, server, answer
-    ):
+    async def test_without_an_election_a_running_pod_is_used_without_a_fingerprint(self, server, answer):
+        terminating = pod("0")
+        terminating["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z"
         server.on("GET", LEASE, answer)
-        server.on("GET", PODS, reply({"items": [pod("c"), pod("b"), pod("a", phase="Pending")]}))
+        server.on("GET", PODS, reply({"items": [pod("b"), pod("a", phase="Pending"), terminating]}))
         assert await found(server) == ("b", 10259, "")
 
     async def test_no_scheduler_at_all(self, server):
@@ -171,6 +173,19 @@ class TestAsking:
         async with through_api_server(jane(server), Place()) as requests:
             with pytest.raises(ReachError, match="pod kube-system/berth-0, port 10259: error forwarding port 10259"):
                 await DecisionsClient(requests).overview()
+
+
+async def test_a_failed_tunnel_is_not_used_again(server, monkeypatch):
+    """The late response to the failed request would be taken for that of the next one."""
+    async with scheduler() as (berth, _):
+        lead_to(server, berth)
+        async with through_api_server(jane(server), Place()) as requests:
+            with monkeypatch.context() as patch:
+                patch.setattr(Tunnel, "_read_response", AsyncMock(side_effect=TimeoutError))
+                with pytest.raises(ReachError, match="no response within"):
+                    await requests.get("/explain/v1/overview")
+            with pytest.raises(ReachError, match="no response within"):
+                await requests.get("/explain/v1/nodes")
 
 
 class TestLeaderOnThisMachine:

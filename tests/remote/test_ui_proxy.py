@@ -1,15 +1,15 @@
 from __future__ import annotations
 
 import gzip
-from contextlib import asynccontextmanager
 
 import aiohttp
 import pytest
 from yarl import URL
 
+from scheduler.client.auth import AuthError
 from scheduler.client.transport.http1 import HttpResponse
 from scheduler.remote.leader import ReachError
-from scheduler.remote.ui_proxy import PageProxy, Reconnecting
+from scheduler.remote.ui_proxy import PageProxy
 from scheduler.server.page.document import page
 
 
@@ -157,12 +157,20 @@ async def test_refusals_of_the_scheduler_are_passed_on(proxied):
     assert (await ask(api(proxy, "overview")))[:2] == (403, b'{"error":"no","code":"forbidden"}')
 
 
-async def test_a_scheduler_that_cant_be_asked_is_told_of(proxied):
+@pytest.mark.parametrize(
+    ("error", "expected"),
+    [
+        (ReachError("port forwarding ended"), 502),
+        (ReachError("no leader", transient=True), 503),
+        (AuthError("the credential plugin failed"), 502),
+    ],
+)
+async def test_a_failed_request_gets_the_error_message(proxied, error, expected):
     proxy, scheduler, ask = proxied
-    scheduler.problem = ReachError("port forwarding ended")
+    scheduler.problem = error
     status, body, _ = await ask(api(proxy, "overview"))
-    assert status == 502
-    assert b"port forwarding ended" in body
+    assert status == expected
+    assert str(error).encode() in body
 
 
 async def test_each_proxy_has_secrets_of_its_own():
@@ -171,59 +179,3 @@ async def test_each_proxy_has_secrets_of_its_own():
     secrets |= {url.split("/")[3] for url in (first.address, second.address)}
     assert len(secrets) == 4
     assert min(map(len, secrets)) >= 43
-
-
-class Ways:
-    """Makes ways to schedulers, and notes which are there."""
-
-    def __init__(self, *schedulers):
-        self.schedulers = list(schedulers)
-        self.open = []
-        self.made = 0
-
-    @asynccontextmanager
-    async def way(self):
-        scheduler = self.schedulers[self.made]
-        self.made += 1
-        if isinstance(scheduler, Exception):
-            raise scheduler
-        self.open.append(scheduler)
-        try:
-            yield scheduler
-        finally:
-            self.open.remove(scheduler)
-
-
-async def test_a_way_is_made_when_it_is_needed_and_kept():
-    ways = Ways(Scheduler())
-    asking = Reconnecting(ways.way)
-    assert ways.made == 0
-    await asking.get("/a")
-    await asking.get("/b")
-    assert (ways.made, ways.open[0].asked) == (1, ["/a", "/b"])
-    await asking.close()
-    assert ways.open == []
-
-
-async def test_a_way_that_failed_is_made_anew_by_the_next_who_asks():
-    broken, whole = Scheduler(), Scheduler()
-    broken.problem = ReachError("it broke")
-    ways = Ways(broken, ReachError("not yet"), whole)
-    asking = Reconnecting(ways.way)
-    with pytest.raises(ReachError, match="it broke"):
-        await asking.get("/a")
-    assert ways.open == []
-    with pytest.raises(ReachError, match="not yet"):
-        await asking.get("/a")
-    assert (await asking.get("/a")).status == 200
-    assert ways.open == [whole]
-    await asking.close()
-
-
-async def test_a_fault_of_another_kind_is_not_hidden():
-    broken = Scheduler()
-    broken.problem = ZeroDivisionError("mine")
-    asking = Reconnecting(Ways(broken).way)
-    with pytest.raises(ZeroDivisionError):
-        await asking.get("/a")
-    await asking.close()

@@ -30,13 +30,17 @@ class MalformedResponseError(Exception):
 
 
 class HttpResponse(msgspec.Struct, frozen=True, gc=False):
-    """A complete response. `retry_after`, `etag` and `encoding` (Content-Encoding) are header values, or ""."""
+    """A complete response.
+
+    `retry_after`, `etag`, `encoding` (Content-Encoding) and `leader` (Berth-Leader) are header values, or "".
+    """
 
     status: int
     body: bytes
     retry_after: str = ""
     etag: str = ""
     encoding: str = ""
+    leader: str = ""
 
 
 def unpacked(answer: HttpResponse) -> bytes:
@@ -171,6 +175,8 @@ class ResponseReader:
     def _finish(self) -> HttpResponse:
         header = self._message.header
         encoding = header(b"content-encoding").lower()
-        response = HttpResponse(self.status, self.take(), header(b"retry-after"), header(b"etag"), encoding)
+        response = HttpResponse(
+            self.status, self.take(), header(b"retry-after"), header(b"etag"), encoding, header(b"berth-leader")
+        )
         self._begin()
         return response

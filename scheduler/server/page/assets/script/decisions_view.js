@@ -34,7 +34,7 @@ export function decisionsView(root, { parts, query }, app) {
     const items = matching(page.items);
     nothing.hidden = items.length > 0;
     nothing.textContent = Object.values(wanted).some(Boolean) ? NOTHING : "No decisions yet.";
-    keep(body, items, ({ id }) => id, ({ result, node }) => `${result} ${node}`, row);
+    keep(body, items, ({ id }) => id, version, row);
     if (!reached) next = page.before ?? null;
     more.hidden = next === null;
   };
@@ -109,6 +109,11 @@ function filters(wanted, changed) {
 export function list(...bodies) {
   const heads = ["Time", "Pod", "Result", "Node", "Nodes that fit", "Duration"].map((text) => el("th", { scope: "col" }, text));
   return el("table.decisions", {}, el("thead", {}, el("tr", {}, heads)), bodies);
+}
+
+/** Returns what a row depends on. An id alone is not enough, because each leader numbers its own attempts. */
+export function version({ time, pod, result, node }) {
+  return `${time} ${pod} ${result} ${node}`;
 }
 
 /** An attempt as a row of such a table. */

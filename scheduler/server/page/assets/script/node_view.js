@@ -1,7 +1,7 @@
 // The node view: utilization, pods and recent decisions.
 
 import { Cluster } from "./cluster_model.js";
-import { list, row } from "./decisions_view.js";
+import { list, row, version } from "./decisions_view.js";
 import { el, fill, keep } from "./dom.js";
 import { amount, percent, plural } from "./format.js";
 import { facts, heading, meter, names, notice, podLink, section } from "./parts.js";
@@ -24,7 +24,7 @@ export function nodeView(root, { parts }, app) {
     ),
     app.poll(apiPath(["decisions"], { node: name, limit: "30" }), (page) => {
       none.hidden = page.items.length > 0;
-      keep(body, page.items, ({ id }) => id, ({ result }) => result, row);
+      keep(body, page.items, ({ id }) => id, version, row);
     }),
   ];
   const all = el("a", { href: href(["decisions"], { node: name }) }, "All decisions for this node");

@@ -18,12 +18,12 @@ export function podView(root, { parts, query }, app) {
   const clear = () => cleanups.splice(0).forEach((end) => end());
   const top = el("div");
   const rest = el("div");
-  let latest = -1;
+  let latest = null;
   const poll = app.poll(
     apiPath(["pods", namespace, name]),
     (pod) => {
       fill(top, head(pod), about(pod), pod.state === "Pending" ? now(app, namespace, name) : null);
-      const id = pod.latest?.summary.id ?? 0;
+      const id = `${pod.latest?.summary.id} ${pod.latest?.summary.time}`; // each leader numbers its own attempts
       if (id === latest && !pod.podGroup) return;
       // The latest decision is drawn once, so that polling does not disturb the reader.
       latest = id;
@@ -31,7 +31,7 @@ export function podView(root, { parts, query }, app) {
       fill(rest, recorded(pod, query, app, cleanups), earlier(pod), events(pod));
     },
     (error) => {
-      if (latest < 0) fill(top, heading("Pod", `${namespace}/${name}`), notice(error.message, "warn"));
+      if (latest === null) fill(top, heading("Pod", `${namespace}/${name}`), notice(error.message, "warn"));
     },
   );
   fill(root, top, rest);

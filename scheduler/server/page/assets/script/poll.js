@@ -91,6 +91,7 @@ export class Poll {
     } catch (error) {
       if (controller.signal.aborted) return;
       this.#failures += 1;
+      this.#tag = ""; // The next response must be drawn even if it is unchanged, to replace the error message.
       this.#state("failing", this.#wait());
       this.#fail(error);
     }
