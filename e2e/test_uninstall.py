@@ -34,7 +34,7 @@ def lease(cluster: ControlPlane, namespace: str) -> dict[str, Any]:
 
 
 def values(namespace: str, lease_duration: int) -> str:
-    timing = f"leaseDuration={lease_duration}s", f"renewDeadline={lease_duration - 1}s", "retryPeriod=500ms"
+    timing = f"leaseDuration={lease_duration}s", f"renewDeadline={lease_duration - 1}s", "retryPeriod=1s"
     return f"--set=schedulerName={namespace}," + ",".join(f"leaderElection.{value}" for value in timing)
 
 
@@ -45,10 +45,9 @@ def test_a_leader_with_queued_binds_exits_without_waiting_for_them(
     # After the burst, the rate limit lets one request through every 1,000 seconds. Renewals have a burst of their own.
     limit = '--set-json=config.clientConnection={"qps":0.001,"burst":100}'
     helm("install", "berth", str(CHART), *target, "--skip-crds", values(emptied, 120), limit)
+    control_plane.api.create_all(pod(f"web-{number}", emptied, scheduler=emptied, cpu="1m") for number in range(110))
     with replica(control_plane, emptied, "uninstalled") as leader:
-        for number in range(110):
-            control_plane.api.create(pod(f"web-{number}", emptied, scheduler=emptied, cpu="1m"))
-        wait_until("the burst to be used", lambda: sum(map(bool, placements(control_plane, emptied).values())) > 50)
+        wait_until("binds to start", lambda: leader.log.count("Successfully bound") > 50, timeout=60)
         helm("uninstall", "berth", *target)
         wait_until("a renewal to be denied", lambda: f"lease {emptied}/berth: the optimistic update" in leader.log)
         assert leader.stop() == 0
