@@ -84,7 +84,7 @@ class Supervisor:
             future.set_exception(died)
 
 
-async def stop_task(task: asyncio.Task[None]) -> None:
+async def stop_task(task: asyncio.Task[object]) -> None:
     """Cancel ``task`` and wait for it, ignoring its outcome. Cancellation of the caller propagates."""
     task.cancel()
     await asyncio.wait({task})
