@@ -23,7 +23,7 @@ BARE: dict[str, Any] = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": 
 def simulation(
     *items: NodeBuilder | PodBuilder | Model, config: dict[str, Any] | None = None, **options: Any
 ) -> Simulation:
-    """A simulation of these objects, for pods of any scheduler."""
+    """Return a simulation of these objects that schedules pods of any scheduler."""
     loaded = load_config({**BARE, **(config or {})}, source="test", feature_gates=GATES)
     objects = [item if isinstance(item, msgspec.Struct) else item.build() for item in items]
     options = {"takes_all": True, "seed": 0, **options}
@@ -31,13 +31,13 @@ def simulation(
 
 
 def ran(*items: NodeBuilder | PodBuilder | Model, **options: Any) -> Simulation:
-    """One that has been run."""
+    """Return a simulation that has been run."""
     made = simulation(*items, **options)
     asyncio.run(made.run())
     return made
 
 
 def weighted(plugin: str, weight: int) -> dict[str, Any]:
-    """A configuration with another weight for a plugin."""
+    """Return a configuration with another weight for a plugin."""
     enabled = [{"name": plugin, "weight": weight}]
     return {"profiles": [{"schedulerName": "default-scheduler", "plugins": {"multiPoint": {"enabled": enabled}}}]}

@@ -1,4 +1,4 @@
-"""How many more pods like one fit, where they go, and what ends it."""
+"""Capacity estimation: how many copies fit, where, and what limits them."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def filled(
     progress: Progress = unseen,
     **options: Any,
 ) -> Filling:
-    """What came of filling a cluster of these objects."""
+    """Fill a cluster of these objects and return the result."""
 
     async def run() -> Filling:
         made = simulation(*items, **options)
@@ -45,43 +45,43 @@ def filled(
     return asyncio.run(run())
 
 
-class TestHowMany:
-    def test_as_many_as_there_is_room_for(self) -> None:
+class TestCopyCount:
+    def test_fills_all_free_resources(self) -> None:
         found = filled(WEB, BIG, SMALL)
         assert (found.copies, found.ended) == (5, True)
         assert found.where == {"big": 4, "small": 1}
         assert (found.nodes, found.fitted_at_first) == (2, 2)
 
-    def test_pods_that_run_and_pods_that_wait_come_first(self) -> None:
+    def test_running_and_pending_pods_take_room_first(self) -> None:
         assert filled(WEB, BIG, pod("a").cpu("1").on("big"), pod("b").cpu("1")).copies == 2
 
-    def test_none(self) -> None:
+    def test_no_copy_fits(self) -> None:
         found = filled(WEB.cpu("5"), BIG, SMALL)
         assert (found.copies, found.ended, found.where, found.binds) == (0, True, {}, "")
         assert found.message == "0/2 nodes are available: 2 Insufficient cpu."
 
-    def test_no_nodes_at_all(self) -> None:
+    def test_no_nodes(self) -> None:
         found = filled(WEB)
         assert (found.copies, found.nodes, found.reasons) == (0, 0, ())
 
-    def test_the_number_of_pods_ends_it_where_nothing_is_requested(self) -> None:
+    def test_pod_count_limits_copies_without_requests(self) -> None:
         found = filled(pod("web"), node("n").capacity(cpu="4", pods="7"))
         assert (found.copies, found.binds) == (7, "pods")
 
     @pytest.mark.parametrize("limit", [1, 3, 5])
-    def test_up_to_a_limit(self, limit: int) -> None:
+    def test_stops_at_the_limit(self, limit: int) -> None:
         found = filled(WEB, BIG, SMALL, limit=limit)
         assert (found.copies, found.ended) == (limit, False)
         assert sum(found.where.values()) == limit
 
-    def test_a_limit_that_is_not_reached(self) -> None:
+    def test_ends_normally_below_the_limit(self) -> None:
         assert filled(WEB, BIG, SMALL, limit=6).ended
 
-    def test_nobody_is_evicted_for_a_copy(self) -> None:
+    def test_copies_do_not_preempt(self) -> None:
         found = filled(WEB.priority(100), SMALL, pod("a").cpu("1").on("small"))
         assert found.copies == 0
 
-    def test_spread_ends_it(self) -> None:
+    def test_topology_spread_limits_copies(self) -> None:
         zoned = [BIG.zone("a"), SMALL.zone("b")]
         spreading = WEB.label(app="web").spreads(
             "topology.kubernetes.io/zone", labelSelector={"matchLabels": {"app": "web"}}
@@ -90,17 +90,17 @@ class TestHowMany:
         assert found.where == {"big": 2, "small": 1}
         assert {reason.plugin for reason in found.reasons} == {"NodeResourcesFit", "PodTopologySpread"}
 
-    def test_anti_affinity_ends_it(self) -> None:
+    def test_anti_affinity_limits_copies(self) -> None:
         apart = WEB.label(app="web").requires_pods(pod_term("kubernetes.io/hostname", {"app": "web"}), anti=True)
         found = filled(apart, BIG, node("other"))
         assert (found.where, found.binds) == ({"big": 1, "other": 1}, "")
 
-    def test_host_ports_end_it(self) -> None:
+    def test_host_ports_limit_copies(self) -> None:
         assert filled(WEB.host_port(80), BIG, SMALL.capacity(cpu="9", memory="9Gi")).where == {"big": 1, "small": 1}
 
 
-class TestWhatEndsIt:
-    def test_the_resource_that_most_nodes_are_short_of(self) -> None:
+class TestLimitingFactor:
+    def test_names_the_resource_that_most_nodes_lack(self) -> None:
         found = filled(WEB, BIG, SMALL)
         assert found.binds == "cpu"
         cpu, memory, pods = (next(r for r in found.room if r.resource == name) for name in ("cpu", "memory", "pods"))
@@ -109,7 +109,7 @@ class TestWhatEndsIt:
         assert (memory.enough_for, memory.short_on) == (128, 0)
         assert (pods.a_copy, pods.enough_for) == (1, 220)
 
-    def test_each_nodes_reason(self) -> None:
+    def test_groups_nodes_by_rejection_reason(self) -> None:
         found = filled(WEB, BIG, SMALL.taint("gpu"))
         assert [(r.nodes, r.plugin, r.which) for r in found.reasons] == [
             (1, "NodeResourcesFit", ("big",)),
@@ -117,15 +117,15 @@ class TestWhatEndsIt:
         ]
         assert found.message == ("0/2 nodes are available: 1 Insufficient cpu, 1 node(s) had untolerated taint(s).")
 
-    def test_nodes_that_were_not_even_looked_at(self) -> None:
+    def test_reports_nodes_that_were_not_evaluated(self) -> None:
         only = WEB.requires_node(term(fields=[expression("metadata.name", "In", "big")]))
         found = filled(only, BIG, SMALL)
         assert found.copies == 4
         assert {reason.which for reason in found.reasons} == {("big",), ("small",)}
 
 
-class TestThePod:
-    def test_its_priority_class_is_the_clusters(self) -> None:
+class TestCopiedPod:
+    def test_resolves_the_priority_class_from_the_cluster(self) -> None:
         gold = read(
             {
                 "apiVersion": "scheduling.k8s.io/v1",
@@ -143,19 +143,19 @@ class TestThePod:
         found = filled(WEB.namespace("new"), BIG)
         assert (found.pod, found.copies) == ("new/web", 4)
 
-    def test_it_may_have_been_one_that_runs(self) -> None:
+    def test_copies_a_running_pod(self) -> None:
         assert filled(WEB.on("small").set("status.phase", "Running"), BIG, SMALL).copies == 5
 
-    def test_one_that_is_held_back_can_not_be_tried(self) -> None:
+    def test_rejects_a_gated_pod(self) -> None:
         with pytest.raises(ValueError, match="the pod is gated"):
             filled(WEB.gate("example.com/wait"), BIG)
 
-    def test_one_that_is_for_another_scheduler_can_not_be_tried(self) -> None:
+    def test_rejects_a_pod_of_another_scheduler(self) -> None:
         with pytest.raises(ValueError, match="the configuration has no profile for schedulerName other"):
             filled(WEB.scheduler("other"), BIG, config=weighted("NodeAffinity", 2), takes_all=False)
 
 
-def test_how_far_it_is() -> None:
+def test_reports_progress() -> None:
     told: list[tuple[str, int, int | None]] = []
     filled(WEB, BIG, SMALL, progress=lambda *step: told.append(step))
     assert told == [("filling", 4, 5), ("filling", 5, 5)]
@@ -171,7 +171,7 @@ sizes = st.sampled_from(["1", "2", "3500m", "5"])
     asked=st.tuples(st.sampled_from(["300m", "1"]), st.sampled_from(["100Mi", "1500Mi"])),
     tolerates=st.booleans(),
 )
-def test_counting_comes_to_the_same_as_placing_one_after_the_other(
+def test_counting_matches_scheduling_each_copy(
     nodes: list[tuple[str, str, int, bool]],
     running: list[tuple[int, str]],
     asked: tuple[str, str],

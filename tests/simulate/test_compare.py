@@ -1,4 +1,4 @@
-"""The same pods placed twice: what comes out differently, and why."""
+"""Comparing two simulations of the same pods."""
 
 from __future__ import annotations
 
@@ -26,14 +26,14 @@ def compared(a: Side, b: Side) -> Comparison:
     return asyncio.run(compare(("old", "new"), (maker(a), maker(b)), lambda *_: None))
 
 
-def test_alike() -> None:
+def test_identical_sides_move_no_pod() -> None:
     side: Side = ([*NODES, POD], None)
     found = compared(side, side)
     assert (found.moved, found.alike) == ((), 1)
     assert (found.a.name, found.a.scheduled, found.b.name, found.b.scheduled) == ("old", 1, "new", 1)
 
 
-def test_a_pod_elsewhere_with_each_sides_points_for_both_nodes() -> None:
+def test_a_moved_pod_has_both_sides_scores_for_both_nodes() -> None:
     objects = [*NODES, POD]
     found = compared((objects, weighted("NodeAffinity", 1)), (objects, weighted("NodeResourcesFit", 100)))
     (moved,) = found.moved
@@ -49,7 +49,7 @@ def test_a_pod_elsewhere_with_each_sides_points_for_both_nodes() -> None:
     assert moved.under_b.points["a"].plugins["NodeResourcesFit"] % 100 == 0
 
 
-def test_a_node_that_one_side_turns_down() -> None:
+def test_reports_a_node_that_one_side_rejects() -> None:
     before: Side = ([*NODES, POD], None)
     after: Side = ([NODES[0].taint("full"), NODES[1], POD], None)
     (moved,) = compared(before, after).moved
@@ -57,19 +57,19 @@ def test_a_node_that_one_side_turns_down() -> None:
     assert moved.under_b.rejected["a"].plugin == "TaintToleration"
 
 
-def test_a_node_that_one_side_does_not_have() -> None:
+def test_reports_a_node_that_one_side_lacks() -> None:
     (moved,) = compared(([*NODES, POD], None), ([NODES[1], POD], None)).moved
     assert moved.under_b.rejected["a"].reasons == (NOT_THERE,)
 
 
-def test_a_pod_that_stays_pending_on_one_side() -> None:
+def test_reports_a_pod_that_is_pending_on_one_side() -> None:
     (moved,) = compared(([*NODES, POD], None), ([node("tiny").capacity(cpu="100m"), POD], None)).moved
     assert moved.b is not None
     assert (moved.b.node, moved.b.status) == (None, "Unschedulable")
     assert "Insufficient cpu" in moved.b.message
 
 
-def test_a_pod_that_ran_on_one_side_and_was_placed_on_the_other() -> None:
+def test_compares_a_running_pod_with_its_new_placement() -> None:
     running: Side = ([*NODES, POD.on("b")], None)
     (moved,) = compared(running, ([*NODES, POD], None)).moved
     assert moved.a is not None
@@ -77,7 +77,7 @@ def test_a_pod_that_ran_on_one_side_and_was_placed_on_the_other() -> None:
     assert compared(([*NODES, POD.on("a")], None), ([*NODES, POD], None)).moved == ()
 
 
-def test_what_it_is_busy_with() -> None:
+def test_reports_progress() -> None:
     told = []
 
     def make(watch: Any) -> Any:

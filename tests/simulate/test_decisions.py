@@ -26,7 +26,7 @@ class TestAdd:
         assert (found.pod, found.status, found.node) == ("default/a", "Scheduled", "n1")
         assert found.message == "Successfully assigned default/a to n1"
 
-    def test_a_node_that_was_picked_in_vain_is_none(self) -> None:
+    def test_a_pod_rejected_after_selection_has_no_node(self) -> None:
         decisions = Decisions(details=False)
         decisions.add(entry("a"), None, Failure("Unschedulable", "rejected at Reserve"), "n1")
         (found,) = decisions.last.values()
@@ -44,7 +44,7 @@ class TestAdd:
         decisions.add(entry("b"), None, Failure("Unschedulable", "", nominated_node=""), "")
         assert [found.nominated_node for found in decisions.last.values()] == ["n2", None]
 
-    def test_another_attempt_takes_the_place_of_the_one_before(self) -> None:
+    def test_a_retry_replaces_the_earlier_decision(self) -> None:
         decisions = Decisions(details=False)
         decisions.add(entry("a"), None, Failure("Unschedulable", ""), "")
         decisions.add(entry("b"), None, None, "n1")
@@ -53,7 +53,7 @@ class TestAdd:
         assert decisions.attempts == 3
 
 
-async def test_gated_pods_by_name() -> None:
+async def test_gated_pods_are_sorted_by_name() -> None:
     gates = FeatureGates()
     objects = [node("n1").build(), *(pod(name).gate("g").build() for name in ("c", "a", "b"))]
     it = Simulation(objects, default_config(feature_gates=gates), registry=IN_TREE, gates=gates, takes_all=True)
@@ -62,7 +62,7 @@ async def test_gated_pods_by_name() -> None:
     assert [decision.pod for decision in found] == ["default/a", "default/c"]
 
 
-def test_failed_attempts_can_be_kept_out_of_the_log() -> None:
+def test_unlogged_suppresses_failure_logs() -> None:
     logger = logging.getLogger("scheduler.cycle.failure")
     with unlogged():
         assert logger.disabled
@@ -78,7 +78,7 @@ class TestVictims:
         it = Simulation(objects, config, registry=IN_TREE, gates=gates, takes_all=True, details=True)
         return {decision.pod: decision for decision in await it.run()}
 
-    async def test_a_pod_keeps_those_that_went_for_it(self) -> None:
+    async def test_a_scheduled_pod_keeps_its_victims(self) -> None:
         low = pod("low").cpu("2").on("n1")
         found = (await self.decided(low, pod("urgent").cpu("1").priority(5)))["default/urgent"]
         assert (found.status, found.node, found.nominated_node) == ("Scheduled", "n1", "n1")
@@ -86,7 +86,7 @@ class TestVictims:
         assert found.record.postfilter is not None
         assert found.record.postfilter.victims == ("default/low",)
 
-    async def test_others_have_none(self) -> None:
+    async def test_pods_without_preemption_have_no_victims(self) -> None:
         low = pod("low").cpu("1").on("n1")
         found = await self.decided(low, pod("other").cpu("1").priority(5), pod("big").cpu("9").priority(9))
         assert {decision.victims for decision in found.values()} == {()}

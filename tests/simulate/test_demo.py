@@ -1,4 +1,4 @@
-"""The scheduler at work on a cluster inside this process."""
+"""The full scheduler on an in-process cluster."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ EXAMPLES = Path(__file__).parents[2] / "deploy" / "examples"
 
 
 def demo(*objects: Any, bound: list[PodDecision] | None = None) -> Demo:
-    """A demo on what builders make."""
+    """Return a demo of the objects that these builders build."""
     config = read_config("", gates=GATES, registry=IN_TREE)
     seen: list[PodDecision] = [] if bound is None else bound
     built = [item.build() if hasattr(item, "build") else item for item in objects]
@@ -46,20 +46,20 @@ class TestRun:
         assert [event.reason for event in it.cluster.events] == ["Scheduled"]
         assert [decision.node for decision in report.decisions] == ["n1"]
 
-    async def test_each_pod_is_told_as_it_is_bound(self) -> None:
+    async def test_reports_each_pod_when_it_is_bound(self) -> None:
         seen: list[PodDecision] = []
         await demo(node("n1"), pod("old").on("n1"), berths("a"), berths("b"), bound=seen).run()
         assert [(decision.pod, decision.node) for decision in seen] == [("default/a", "n1"), ("default/b", "n1")]
 
-    async def test_pods_of_others_are_left_alone(self) -> None:
+    async def test_skips_pods_of_other_schedulers(self) -> None:
         assert (await run(node("n1"), pod("a").scheduler("other"))).decisions == []
 
-    async def test_pods_that_others_help_are_bound_too(self) -> None:
+    async def test_retries_a_pod_after_another_satisfies_its_affinity(self) -> None:
         follower = berths("f").requires_pods(pod_term("kubernetes.io/hostname", {"app": "web"})).priority(5)
         report = await run(node("n1"), follower, berths("web").label(app="web"))
         assert [(d.pod, d.node) for d in report.decisions] == [("default/web", "n1"), ("default/f", "n1")]
 
-    async def test_it_ends_though_pods_stay_pending(self) -> None:
+    async def test_ends_although_pods_stay_pending(self) -> None:
         report = await run(node("n1"), berths("big").cpu("99"), berths("held").gate("g"))
         assert [decision.status for decision in report.decisions] == ["Unschedulable"]
         assert [decision.pod for decision in report.gated] == ["default/held"]
@@ -67,14 +67,14 @@ class TestRun:
 
 
 class TestReport:
-    async def test_clearest_is_the_pod_whose_node_is_farthest_ahead(self) -> None:
+    async def test_clearest_is_the_pod_with_the_largest_score_lead(self) -> None:
         ssd = term(expression("disk", "In", "ssd"))
         pods = [berths("a").cpu("1"), berths("b").cpu("1").prefers_node(5, ssd), berths("c").cpu("1")]
         report = await run(node("n1").label(disk="ssd"), node("n2"), *pods)
         assert report.clearest is not None
         assert report.clearest.pod == "default/b"
 
-    async def test_there_is_no_clearest_without_scheduled_pods(self) -> None:
+    async def test_clearest_is_none_without_scheduled_pods(self) -> None:
         assert (await run(node("n1"), berths("big").cpu("99"))).clearest is None
 
     async def test_pending_is_the_pod_with_the_most_reasons(self) -> None:
@@ -84,12 +84,12 @@ class TestReport:
         assert report.pending is not None
         assert report.pending.pod == "default/picky"
 
-    async def test_there_is_no_pending_where_all_is_bound(self) -> None:
+    async def test_pending_is_none_if_all_pods_are_bound(self) -> None:
         assert (await run(node("n1"), berths("a"))).pending is None
 
 
 class TestSummary:
-    def test_in_words(self) -> None:
+    def test_counts_nodes_zones_and_pods(self) -> None:
         nodes = [node("n1").zone("a"), node("n2").zone("b")]
         it = demo(*nodes, pod("old").on("n1"), berths("a"), berths("b"))
         assert it.summary == "2 nodes in 2 zones, 1 pod running, 2 to schedule"

@@ -14,14 +14,14 @@ from tests.simulate.test_simulation import Pairs, simulation
 
 
 async def answers(*objects, size=None, notes=(), **options):
-    """The answers in the report of a simulation, and all that it holds."""
+    """Return the API responses in a simulation's report, and all of its data."""
     made = Report() if size is None else Report(size=size)
     run = simulation(*objects, details=True, seed=1, observe=made.add, **options)
     return shown(made.document(run, await run.run(), notes))
 
 
 def shown(document):
-    """The answers in a report by path, and all that it holds."""
+    """Return a report's API responses by path, and all of its data."""
     text = re.search(r'<script type="application/json" id="data">(.*?)</script>', document.html.decode(), re.DOTALL)
     data = json.loads(text[1])
     unpacked = {path: json.loads(gzip.decompress(base64.b64decode(packed))) for path, packed in data["answers"].items()}
@@ -43,7 +43,7 @@ async def report():
     return (await answers(*CLUSTER))[0]
 
 
-def test_each_attempt_is_there_with_all_its_scores(report):
+def test_includes_each_attempt_with_its_scores(report):
     newest_first = report["decisions"]["items"]
     assert [item["id"] for item in newest_first] == [2, 1]
     assert {item["pod"]: item["result"] for item in newest_first} == {
@@ -56,7 +56,7 @@ def test_each_attempt_is_there_with_all_its_scores(report):
     assert feasible["totals"] == [sum(row) for row in zip(*(c["weighted"] for c in feasible["columns"]), strict=True)]
 
 
-def test_what_waits_is_there_with_what_would_help(report):
+def test_includes_pending_pods_with_suggestions(report):
     assert {group["example"]: group["count"] for group in report["pending"]["groups"]} == {
         "default/b": 1,
         "default/c": 1,
@@ -67,7 +67,7 @@ def test_what_waits_is_there_with_what_would_help(report):
     assert report["pods/default/c/evaluation"]["decision"]["summary"]["result"] == "Gated"
 
 
-def test_the_cluster_is_as_it_is_in_the_end(report):
+def test_shows_the_final_cluster_state(report):
     assert report["overview"]["nodes"] == 2
     assert report["overview"]["counts"] == {"Scheduled": 1, "Unschedulable": 1}
     placed = report["pods/default/a"]["node"]
@@ -85,19 +85,19 @@ def test_pods_have_their_state_and_attempts(report):
     assert report["pods/default/c"]["queue"] == "gated"
 
 
-def test_times_that_are_made_up_are_left_out(report):
+def test_omits_simulated_timestamps(report):
     text = json.dumps({path: answer for path, answer in report.items() if path.startswith(("decisions", "pending"))})
     assert "2026-01-01" not in text
     assert {item["time"] for item in report["decisions"]["items"]} == {""}
 
 
-async def test_notes_and_size_of_the_simulation_are_told():
+async def test_includes_the_notes_and_pod_count():
     _, data = await answers(*CLUSTER, notes=["node n3 was left out"])
     assert data["title"] == "simulation of 3 pods"  # including the gated one
     assert data["notes"] == ["node n3 was left out"]
 
 
-async def test_a_report_that_is_full_keeps_the_best_nodes_and_says_so():
+async def test_keeps_only_the_best_nodes_beyond_the_size_limit():
     nodes = [node(f"n{number:02}").capacity(cpu="4") for number in range(30)]
     whole, _ = await answers(*nodes, pod("a").requests(cpu="1"))
     short, _ = await answers(*nodes, pod("a").requests(cpu="1"), size=0)
@@ -109,7 +109,7 @@ async def test_a_report_that_is_full_keeps_the_best_nodes_and_says_so():
     assert short["decisions/1"]["summary"]["feasible"] == 30
 
 
-async def test_a_pod_that_was_turned_down_while_it_waited_at_permit_is_listed_so():
+async def test_lists_a_pod_rejected_at_permit_as_unschedulable():
     made, pairs = Report(), Pairs()
     registry = {**IN_TREE, "Pairs": lambda _args, _handle: pairs}
     profiles = [{"schedulerName": "s", "plugins": {"multiPoint": {"enabled": [{"name": "Pairs"}]}}}]

@@ -1,4 +1,4 @@
-"""A decision taken here, from what a user may read."""
+"""Explaining a pod locally, from the objects that a user can read."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from tests.builders import node, pod
 NODES = [node("a").capacity(cpu="4").build(), node("b").capacity(cpu="8").build()]
 
 
-def test_a_pending_pod_of_any_scheduler_is_decided_on_alone():
+def test_evaluates_a_pending_pod_of_any_scheduler_in_isolation():
     pods = [pod("p").cpu("5").scheduler("default-scheduler").build(), pod("q").cpu("5").build()]
     found = evaluate_here([*NODES, *pods], "default", "p", asked=("a",))
     assert (found.source, found.pod.state, found.evaluation.decision.summary.result) == (
@@ -23,17 +23,17 @@ def test_a_pending_pod_of_any_scheduler_is_decided_on_alone():
     assert [(one.other, one.rejected.plugin) for one in found.compared] == [("a", "NodeResourcesFit")]
 
 
-def test_a_placed_pod_is_decided_on_as_if_it_were_not():
+def test_evaluates_a_bound_pod_as_if_pending():
     placed = pod("p").cpu("5").on("b").scheduler("default-scheduler").build()
     found = evaluate_here([*NODES, placed], "default", "p")
     assert (found.pod.node, found.evaluation.decision.feasible.names) == ("b", ("b",))
 
 
-def test_a_pod_that_fits_nowhere():
+def test_explains_an_unschedulable_pod():
     found = evaluate_here([*NODES, pod("p").cpu("9").build()], "default", "p")
     assert found.evaluation.decision.summary.message.startswith("0/2 nodes are available: 2 Insufficient cpu.")
 
 
-def test_a_pod_that_is_not_there():
+def test_an_unknown_pod_is_an_error():
     with pytest.raises(ManifestError, match="no pending or running pod shop/p"):
         evaluate_here(NODES, "shop", "p")

@@ -1,4 +1,4 @@
-"""Why pods found no node in a simulation and what would help them, found once for pods that are alike."""
+"""Explanations and suggestions for pending pods, computed once for equivalent pods."""
 
 from __future__ import annotations
 
@@ -22,14 +22,14 @@ if TYPE_CHECKING:
 
 
 def decided(*items: NodeBuilder | PodBuilder) -> tuple[Scheduler, Sequence[PodDecision]]:
-    """A scheduler that has done what it can with a cluster, and its last decision on each pod, without reasons."""
+    """Run a simulation, and return its scheduler and the final decisions without explanations."""
     made = simulation(*items)
     decisions = asyncio.run(made.run())
     return made.scheduler, decisions
 
 
 def explained(*items: NodeBuilder | PodBuilder) -> dict[str, PodDecision]:
-    """The decisions with their reasons, by the names of the pods."""
+    """Return the decisions with their explanations, by pod name."""
     return {decision.pod.partition("/")[2]: decision for decision in with_reasons(*decided(*items))}
 
 
@@ -42,19 +42,19 @@ def sentence(decision: PodDecision) -> str:
     return decision.why_not.sentence
 
 
-def test_a_pod_with_a_node_needs_no_reason() -> None:
+def test_a_scheduled_pod_gets_no_explanation() -> None:
     found = explained(small("a"), pod("fits").cpu("1"), pod("big").cpu("8"))
     assert found["fits"].why_not is None
     assert sentence(found["big"]) == "big does not fit on the only node: a is too small for the pod's CPU"
 
 
-def test_the_decisions_themselves_and_their_order_stay() -> None:
+def test_keeps_the_decisions_and_their_order() -> None:
     scheduler, before = decided(small("a"), pod("fits").cpu("1"), pod("big").cpu("8"))
     assert [replace(after, why_not=None) for after in with_reasons(scheduler, before)] == list(before)
 
 
-def test_the_reason_is_how_things_are_in_the_end() -> None:
-    """The pod was tried while the node was empty; what it lacks is counted with what came there since."""
+def test_explains_from_the_final_state() -> None:
+    """The pod was attempted while the node was empty, but its shortfall includes the pods placed later."""
     why = explained(small("a"), pod("big").cpu("3").priority(9), pod("came later").cpu("1"))["big"].why_not
     assert why is not None
     assert "2 less CPU (1 instead of 3) fits on a" in [help_.sentence for help_ in why.helps]
@@ -62,7 +62,7 @@ def test_the_reason_is_how_things_are_in_the_end() -> None:
 
 @pytest.fixture
 def asked(monkeypatch: pytest.MonkeyPatch) -> list[str]:
-    """The pods whose answers were worked out."""
+    """Return a list that records the pods for which an explanation is computed."""
     pods: list[str] = []
     explain = pending.explain
 
@@ -74,7 +74,7 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     return pods
 
 
-def test_pods_of_one_template_share_an_answer_in_which_each_is_named(asked: list[str]) -> None:
+def test_equivalent_pods_share_an_explanation_under_their_own_names(asked: list[str]) -> None:
     found = explained(small("a"), *(pod(f"web-{number}").cpu("8") for number in range(3)))
     assert asked == ["web-0"]
     assert [sentence(found[f"web-{number}"]) for number in range(3)] == [
@@ -82,7 +82,7 @@ def test_pods_of_one_template_share_an_answer_in_which_each_is_named(asked: list
     ]
 
 
-def test_a_gated_pod_is_named_in_its_answer_too() -> None:
+def test_a_gated_pods_explanation_has_its_own_name() -> None:
     found = explained(small("a"), pod("one").gate("wait"), pod("two").gate("wait"))
     assert [sentence(found[name]) for name in ("one", "two")] == [
         f"{name} waits for its scheduling gate wait; without the gate it fits on 1 of 1 node" for name in ("one", "two")
@@ -98,12 +98,12 @@ def test_a_gated_pod_is_named_in_its_answer_too() -> None:
         pod("other").cpu("8").namespace("elsewhere"),
     ],
 )
-def test_pods_that_differ_in_what_counts_have_their_own(asked: list[str], other: PodBuilder) -> None:
+def test_non_equivalent_pods_are_explained_separately(asked: list[str], other: PodBuilder) -> None:
     explained(small("a"), pod("one").cpu("8"), other)
     assert sorted(asked) == ["one", "other"]
 
 
-def test_a_pod_for_which_room_is_made_is_like_no_other() -> None:
+def test_a_nominated_pod_is_explained_separately() -> None:
     leaving = pod("leaving").on("a").cpu("2").priority(1).terminating()
     full = pod("full").on("b").cpu("2").priority(50)
     ours = pod("awaited").cpu("2").priority(10).nominated("a"), pod("alike").cpu("2").priority(10)
@@ -115,7 +115,7 @@ def test_a_pod_for_which_room_is_made_is_like_no_other() -> None:
     assert "it is nominated" not in str(alike.facts)
 
 
-def test_a_pod_that_is_no_longer_queued_is_left_as_it_was() -> None:
+def test_a_pod_that_is_no_longer_queued_is_unchanged() -> None:
     scheduler, decisions = decided(small("a"), pod("big").cpu("8"))
     entry = scheduler.queue.get("default", "big")
     assert entry is not None
@@ -123,7 +123,7 @@ def test_a_pod_that_is_no_longer_queued_is_left_as_it_was() -> None:
     assert with_reasons(scheduler, decisions) == list(decisions)
 
 
-def test_there_is_an_end_to_how_many_kinds_are_explained(asked: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_limits_the_number_of_explanations(asked: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(pending, "_WORK_BUDGET", 0)
     pods = [pod(f"kind-{number}").cpu(str(3 + number)).priority(9 - number) for number in range(7)]
     alike = pod("kind-0-too").cpu("3").priority(9)

@@ -1,4 +1,4 @@
-"""How long work tells how far it is: what it is at, how much is done, of how much."""
+"""Progress callbacks receive the activity, the amount done and the total."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def noting(told: Told) -> Progress:
     return lambda what, done, total: told.append((what, done, total))
 
 
-def test_files_are_named_while_nobody_knows_how_much_is_in_them(tmp_path: Path) -> None:
+def test_reports_a_file_with_an_unknown_total(tmp_path: Path) -> None:
     path = tmp_path / "pod.yaml"
     path.write_text("{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: []}}\n")
     told: Told = []
@@ -30,7 +30,7 @@ def test_files_are_named_while_nobody_knows_how_much_is_in_them(tmp_path: Path) 
     assert told == [(f"reading {path}", 0, None)]
 
 
-def test_what_is_counted_goes_up_to_no_more_than_the_whole() -> None:
+def test_progress_never_exceeds_the_total() -> None:
     told: Told = []
     objects = [node("n").build(), *(pod(f"p{number}").build() for number in range(1_200))]
     write_snapshot(io.BytesIO(), objects, taken="2026-01-01T00:00:00Z", anonymize=True, progress=noting(told))
@@ -40,10 +40,10 @@ def test_what_is_counted_goes_up_to_no_more_than_the_whole() -> None:
         assert {total for _, total in counts} == {1_201}
         assert 0 < counts[-1][0] <= 1_201
     order = [what for what, _, _ in told]
-    assert order == sorted(order)  # names are collected first, and written only then
+    assert order == sorted(order)  # names are collected before they are written
 
 
-def test_work_that_nobody_watches_is_the_same() -> None:
+def test_the_callback_does_not_affect_the_output() -> None:
     objects = [node("n").build(), pod("p").build()]
     seen, silent = io.BytesIO(), io.BytesIO()
     write_snapshot(seen, objects, taken="2026-01-01T00:00:00Z", progress=noting([]))

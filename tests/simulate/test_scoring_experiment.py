@@ -1,6 +1,6 @@
 """Two nodes, one with a soft taint; two pods that prefer it, one of which tolerates the taint.
 
-The second pod shows how weights settle it: its taint costs the preferred node more than its preference is worth.
+The second pod shows the effect of the weights: the taint costs the preferred node more than the preference adds.
 """
 
 from __future__ import annotations
@@ -60,7 +60,7 @@ spec:
 
 @pytest.fixture
 async def decisions(tmp_path: Path) -> Sequence[PodDecision]:
-    """The decisions on both pods, in turn."""
+    """Return the decisions on both pods, in order."""
     path = tmp_path / "experiment.yaml"
     path.write_text(MANIFESTS)
     gates = FeatureGates()
@@ -79,7 +79,7 @@ async def test_the_pod_that_tolerates_the_taint_goes_to_the_preferred_node(decis
     assert first.node == "a"
 
 
-async def test_the_pod_that_does_not_tolerate_it_goes_to_the_other(decisions: Sequence[PodDecision]) -> None:
+async def test_the_pod_without_the_toleration_goes_to_the_other_node(decisions: Sequence[PodDecision]) -> None:
     _, second = decisions
     assert totals(second) == {"a": 296, "b": 397}
     assert second.node == "b"
@@ -96,14 +96,14 @@ async def test_the_pod_that_does_not_tolerate_it_goes_to_the_other(decisions: Se
         ("ImageLocality", 0, 0),
     ],
 )
-async def test_parts_of_the_second_pods_totals(
+async def test_plugin_scores_of_the_second_pod(
     decisions: Sequence[PodDecision], plugin: str, on_a: int, on_b: int
 ) -> None:
     feasible: Any = decisions[1].record.feasible
     assert (feasible["a"].plugins[plugin], feasible["b"].plugins[plugin]) == (on_a, on_b)
 
 
-async def test_plugins_with_nothing_to_say_are_left_out(decisions: Sequence[PodDecision]) -> None:
+async def test_skipped_plugins_have_no_scores(decisions: Sequence[PodDecision]) -> None:
     skipped = ("InterPodAffinity", "NodeResourcesBalancedAllocation", "PodTopologySpread")
     assert decisions[1].record.prescore_skipped == skipped
     assert not set(skipped) & set(decisions[1].record.feasible["a"].plugins)

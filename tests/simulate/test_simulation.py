@@ -1,4 +1,4 @@
-"""A whole cluster scheduled in memory: which pods, in which order, with what outcome."""
+"""Scheduling a whole cluster in memory: pod selection, order and outcomes."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ HEADER = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeScheduler
 def simulation(
     *objects: Any, profiles: Any = None, registry: Any = IN_TREE, gates: FeatureGates = GATES, **options: Any
 ) -> Simulation:
-    """A simulation of what builders make, for the default profile or these."""
+    """Return a simulation of the builders' objects, with the default profile or the given ones."""
     config = default_config(feature_gates=gates)
     if profiles is not None:
         given = {**HEADER, "profiles": profiles}
@@ -41,7 +41,7 @@ def simulation(
 
 
 async def run(*objects: Any, **options: Any) -> Sequence[PodDecision]:
-    """The decisions of a simulation."""
+    """Run a simulation and return its decisions."""
     return await simulation(*objects, **options).run()
 
 
@@ -49,35 +49,35 @@ def outcomes(decisions: Sequence[PodDecision]) -> list[tuple[str, str, str | Non
     return [(decision.pod, decision.status, decision.node) for decision in decisions]
 
 
-class TestWhichPods:
-    async def test_pending_pods_of_any_scheduler_without_a_configuration(self) -> None:
+class TestPodSelection:
+    async def test_schedules_pods_of_any_scheduler_without_a_configuration(self) -> None:
         decisions = await run(node("n1"), pod("a"), pod("b").scheduler("other"), pod("c").on("n1"))
         assert [decision.pod for decision in decisions] == ["default/a", "default/b"]
 
-    async def test_pods_of_the_profiles_with_a_configuration(self) -> None:
+    async def test_schedules_only_pods_of_the_configured_profiles(self) -> None:
         profiles = [{"schedulerName": "x"}, {"schedulerName": "y"}]
         pods = [pod(name).scheduler(name) for name in ("x", "y", "z")]
         decisions = await run(node("n1"), *pods, profiles=profiles)
         assert [decision.pod for decision in decisions] == ["default/x", "default/y"]
 
-    async def test_pods_of_others_are_left_alone_and_counted(self) -> None:
+    async def test_skips_and_counts_pods_of_other_schedulers(self) -> None:
         pods = [pod("a").scheduler("x"), pod("b").scheduler("y"), pod("c").scheduler("y"), pod("d").scheduler("y")]
         it = simulation(node("n1"), *pods, pod("e").scheduler("y").on("n1"), profiles=[{"schedulerName": "x"}])
         await it.run()
         assert it.foreign == {"y": 3}
 
-    async def test_others_count_where_they_run(self) -> None:
+    async def test_running_pods_of_other_schedulers_use_resources(self) -> None:
         running = pod("c").on("n1").cpu("3").scheduler("other")
         (decision,) = await run(node("n1").capacity(cpu="4"), running, pod("a").cpu("2"))
         assert decision.status == "Unschedulable"
 
-    async def test_finished_and_terminating_pods_are_left_out(self) -> None:
+    async def test_skips_finished_and_terminating_pods(self) -> None:
         finished = pod("done").set("status.phase", "Succeeded")
         assert await run(node("n1"), finished, pod("going").terminating()) == []
 
 
 class TestOrder:
-    async def test_priority_then_order_of_the_input(self) -> None:
+    async def test_orders_by_priority_then_input_order(self) -> None:
         pods = [pod("b"), pod("a"), pod("vip").priority(10)]
         decisions = await run(node("n1"), *pods)
         assert [decision.pod for decision in decisions] == ["default/vip", "default/b", "default/a"]
@@ -87,7 +87,7 @@ class TestOrder:
         decisions = await run(node("n1"), *pods)
         assert [decision.pod for decision in decisions] == ["default/a", "default/held-a", "default/held-b"]
 
-    async def test_a_pod_that_could_be_helped_is_tried_again(self) -> None:
+    async def test_retries_a_pod_after_another_satisfies_its_affinity(self) -> None:
         wants_web = pod("follower").requires_pods(pod_term("kubernetes.io/hostname", {"app": "web"})).priority(5)
         decisions = await run(node("n1"), wants_web, pod("web").label(app="web"))
         assert outcomes(decisions) == [
@@ -95,7 +95,7 @@ class TestOrder:
             ("default/follower", "Scheduled", "n1"),
         ]
 
-    async def test_the_same_without_popping_from_backoff(self) -> None:
+    async def test_retries_without_popping_from_the_backoff_queue(self) -> None:
         wants_web = pod("follower").requires_pods(pod_term("kubernetes.io/hostname", {"app": "web"})).priority(5)
         gates = FeatureGates.parse("SchedulerPopFromBackoffQ=false")
         decisions = await run(node("n1"), wants_web, pod("web").label(app="web"), gates=gates)
@@ -142,7 +142,7 @@ class TestOutcomes:
         assert outcomes([decision]) == [("default/a", "Error", None)]
         assert decision.record.reason == "SchedulerError"
 
-    async def test_nominated_node_of_a_waiting_pod_is_looked_at_first(self) -> None:
+    async def test_evaluates_the_nominated_node_first(self) -> None:
         (decision,) = await run(node("n1"), node("n2").capacity(cpu="1"), pod("a").nominated("n2"), details=True)
         assert decision.node == "n2"
         assert decision.record.nominated_path
@@ -156,27 +156,27 @@ class TestDetails:
         assert decision.record.infeasible["n2"].plugin == "TaintToleration"
         assert decision.record.best == ("n1",)
 
-    async def test_are_left_out_unless_asked_for(self) -> None:
+    async def test_details_are_omitted_by_default(self) -> None:
         (decision,) = await run(node("n1"), pod("a"))
         assert decision.record.feasible == {}
 
 
 class TestInput:
-    def test_what_an_api_server_would_refuse(self) -> None:
+    def test_rejects_a_pod_that_fails_admission(self) -> None:
         with pytest.raises(AdmissionError, match="no PriorityClass with name gold was found"):
             simulation(pod("a").set("spec.priorityClassName", "gold"))
 
-    def test_a_configuration_that_can_not_be_built(self) -> None:
+    def test_rejects_an_invalid_configuration(self) -> None:
         score = {"score": {"enabled": [{"name": "NodeName"}]}}
         with pytest.raises(ConfigError, match="NodeName"):
             simulation(profiles=[{"schedulerName": "x", "plugins": score}])
 
-    async def test_progress_is_told(self) -> None:
+    async def test_reports_progress(self) -> None:
         seen: list[tuple[int, int]] = []
         await simulation(node("n1"), pod("a"), pod("b")).run(lambda done, total: seen.append((done, total)))
         assert seen == [(1, 2), (2, 2)]
 
-    async def test_each_decision_is_handed_to_the_check(self) -> None:
+    async def test_passes_each_decision_to_the_self_check(self) -> None:
         checked: list[str] = []
         objects = [node("n1"), pod("a"), pod("b").cpu("1000")]
         await run(*objects, checked=lambda _profile, entry, _decision: checked.append(entry.name))
@@ -184,13 +184,13 @@ class TestInput:
 
 
 class TestPermit:
-    """Pods that wait do not keep others from being scheduled, and what they come to is what counts."""
+    """Waiting pods do not block other pods, and their final outcome is reported."""
 
-    async def test_pods_that_wait_for_each_other(self) -> None:
+    async def test_binds_pods_that_wait_for_each_other(self) -> None:
         decisions = await in_pairs("a", "b")
         assert outcomes(decisions) == [("default/a", "Scheduled", "n1"), ("default/b", "Scheduled", "n1")]
 
-    async def test_a_pod_that_waits_in_vain_has_no_node(self) -> None:
+    async def test_rejects_a_pod_that_is_never_allowed(self) -> None:
         (decision,) = await in_pairs("a")
         assert outcomes([decision]) == [("default/a", "Unschedulable", None)]
         assert "still waiting when nothing was left to schedule" in decision.message
@@ -198,7 +198,7 @@ class TestPermit:
 
 
 class Pairs(PermitPlugin):
-    """Lets pods go two at a time."""
+    """Allows pods two at a time."""
 
     name = "Pairs"
 
@@ -213,7 +213,7 @@ class Pairs(PermitPlugin):
 
 
 async def in_pairs(*names: str) -> Sequence[PodDecision]:
-    """The decisions on pods that the plugin above lets go in pairs only."""
+    """Return the decisions on these pods under the Pairs plugin."""
     pairs = Pairs()
     registry = {**IN_TREE, "Pairs": lambda _args, _handle: pairs}
     profiles = [{"schedulerName": "s", "plugins": {"multiPoint": {"enabled": [{"name": "Pairs"}]}}}]

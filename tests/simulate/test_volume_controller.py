@@ -40,7 +40,7 @@ def test_free_volumes_become_available() -> None:
     }
 
 
-def test_a_volume_that_is_reserved_for_a_claim_is_bound_to_it() -> None:
+def test_binds_a_reserved_volume_to_its_claim() -> None:
     cluster = cluster_of(claim("c"), volume("v"))
     found = cluster.get(PERSISTENT_VOLUMES, "", "v")
     assert found is not None
@@ -55,7 +55,7 @@ def test_a_volume_that_is_reserved_for_a_claim_is_bound_to_it() -> None:
 
 
 @pytest.mark.parametrize("uid", ["", "another"])
-def test_a_volume_for_another_claim_of_that_name_is_not(uid: str) -> None:
+def test_does_not_bind_a_volume_reserved_for_another_claim_uid(uid: str) -> None:
     reference = {"namespace": "default", "name": "c", "uid": uid}
     assert claim_in(cluster_of(claim("c"), volume("v", claimRef=reference))).spec.volume_name == ""
 
@@ -76,14 +76,14 @@ class TestProvisioning:
         assert (found.spec.csi.driver, found.spec.node_affinity) == (DRIVER, None)
         assert found.status.phase == "Bound"
 
-    def test_which_is_in_the_drivers_segment_of_that_node(self) -> None:
+    def test_provisions_in_the_selected_nodes_topology_segment(self) -> None:
         csi = csi_node("n")
         drivers = tuple(replace(each, topology_keys=(ZONE, "missing")) for each in csi.spec.drivers)
         found = self.made(replace(csi, spec=replace(csi.spec, drivers=drivers)))
         (term,) = found.spec.node_affinity.required.node_selector_terms
         assert [(each.key, each.values) for each in term.match_expressions] == [(ZONE, ("z",))]
 
-    def test_a_claim_without_one_waits(self) -> None:
+    def test_a_claim_without_a_selected_node_waits(self) -> None:
         cluster = cluster_of(self.node, storage_class(), claim("c"))
         assert cluster.list(PERSISTENT_VOLUMES) == []
 
@@ -96,7 +96,7 @@ async def simulate(*objects: Any) -> dict[str, str | None]:
     return {decision.pod: decision.node for decision in await simulation.run()}
 
 
-async def test_a_simulation_goes_on_with_the_volumes_that_are_left() -> None:
+async def test_later_pods_get_only_the_remaining_volumes() -> None:
     nodes = [node(name).build() for name in "ab"]
     volumes = [volume(f"v-{name}", node=name, phase="") for name in "ab"]
     claims = [claim(f"c{number}", version="") for number in range(3)]
@@ -106,7 +106,7 @@ async def test_a_simulation_goes_on_with_the_volumes_that_are_left() -> None:
     assert sorted(map(str, found.values())) == ["None", "a", "b"]
 
 
-async def test_pods_of_one_claim_stay_together_once_it_is_provisioned() -> None:
+async def test_pods_that_share_a_provisioned_claim_share_a_node() -> None:
     csi = [csi_node(name) for name in "ab"]
     keyed = [
         replace(

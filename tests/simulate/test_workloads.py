@@ -1,4 +1,4 @@
-"""Workloads, as far as pods can be made of them."""
+"""Reading workloads and building their pods."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def job(**fields: Any) -> dict[str, Any]:
     return {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "load"}, "spec": spec, **fields}
 
 
-def test_kinds() -> None:
+def test_recognizes_workload_kinds() -> None:
     assert is_workload("apps/v1", "Deployment")
     assert is_workload("batch/v1", "Job")
     assert not is_workload("apps/v1beta1", "Deployment")
@@ -50,13 +50,13 @@ def test_pods_are_defaulted_and_owned() -> None:
         (job(spec={"parallelism": 0}), 0),
     ],
 )
-def test_how_many_pods_a_job_wants(value: dict[str, Any], pods: int) -> None:
+def test_computes_a_jobs_pod_count(value: dict[str, Any], pods: int) -> None:
     made = workload_of(value, "file")
     assert made is not None
     assert made.replicas == pods
 
 
-def test_without_a_template_there_is_nothing_to_make() -> None:
+def test_returns_none_without_a_template() -> None:
     assert workload_of({"apiVersion": "apps/v1", "kind": "ReplicaSet", "metadata": {"name": "r"}}, "file") is None
 
 
@@ -74,7 +74,7 @@ def test_without_a_template_there_is_nothing_to_make() -> None:
         ),
     ],
 )
-def test_what_is_wrong_is_named(value: dict[str, Any], path: str) -> None:
+def test_error_names_the_invalid_field(value: dict[str, Any], path: str) -> None:
     with pytest.raises(DecodeError) as caught:
         workload_of(value, "file")
     assert caught.value.path == path

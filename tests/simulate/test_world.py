@@ -1,4 +1,4 @@
-"""The objects of a cluster while changes are made to them."""
+"""The mutable set of cluster objects."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def test_objects_keep_their_order_by_kind() -> None:
     assert names == ["b", "a", "n2", "n1"]
 
 
-def test_putting_replaces_in_place_and_putting_last_does_not() -> None:
+def test_put_keeps_the_position_and_put_last_moves_to_the_end() -> None:
     changed = world(pod("a"), pod("b"))
     changed.put(pod("a").on("n1").build())
     assert list(changed.pods) == [("default", "a"), ("default", "b")]
@@ -29,24 +29,24 @@ def test_a_pod_without_a_namespace_is_in_default() -> None:
     assert list(changed.pods) == [("default", "a")]
 
 
-def test_free_names_go_on() -> None:
+def test_free_name_skips_taken_numbers() -> None:
     changed = world(pod("web-2"))
     assert [changed.free_name(Pod, "default", "web") for _ in range(3)] == ["web-1", "web-3", "web-4"]
     assert changed.free_name(Pod, "shop", "web") == "web-1"
 
 
-def test_uids_differ() -> None:
+def test_uids_are_unique() -> None:
     changed = world()
     assert changed.uid() != changed.uid()
 
 
-def test_an_exact_name_goes_before_a_glob() -> None:
+def test_an_exact_name_takes_precedence_over_a_glob() -> None:
     changed = world(node("n[1]"), node("n1"))
     assert [found.metadata.name for found in find_nodes(changed, "n[1]")] == ["n[1]"]
     assert [found.metadata.name for found in find_nodes(changed, "n?")] == ["n1"]
 
 
-def test_no_node_at_all() -> None:
+def test_error_says_that_the_input_has_no_nodes() -> None:
     with pytest.raises(ChangeError, match="there is no node 'n1'; the input has none"):
         find_nodes(world(), "n1")
 
@@ -61,5 +61,5 @@ def test_no_node_at_all() -> None:
         ("q", [], "; the input has none"),
     ],
 )
-def test_names_that_come_near(name: str, known: list[str], hint: str) -> None:
+def test_suggests_similar_names(name: str, known: list[str], hint: str) -> None:
     assert near(name, known) == hint

@@ -1,4 +1,4 @@
-"""What `berth simulate --fill` prints."""
+"""The output of `berth simulate --fill`."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class TestFill:
         path = run.write("c.yaml", small_cluster())
         return run("-f", path, "--fill", run.write("pod.yaml", pod), *arguments)
 
-    def test_in_a_sentence_and_in_tables(self, run: Run) -> None:
+    def test_prints_a_headline_and_tables(self, run: Run) -> None:
         assert self.fill(run) == 0
         lines = run.out.splitlines()
         assert lines[0] == (
@@ -39,7 +39,7 @@ class TestFill:
         assert ["2", "NodeResourcesFit", "Insufficient", "cpu", "n1,", "n2"] in [line.split() for line in lines]
         assert [line.split() for line in lines[-3:]] == [["NODE", "COPIES"], ["n2", "4"], ["n1", "1"]]
 
-    def test_as_json_and_yaml(self, run: Run) -> None:
+    def test_prints_json_and_yaml(self, run: Run) -> None:
         assert self.fill(run, "-o", "json", "--cordon", "n2") == 0
         found = json.loads(run.out)
         assert (found["copies"], found["where"], found["changes"]) == (1, {"n1": 1}, ["cordoned n2"])
@@ -47,19 +47,19 @@ class TestFill:
         assert self.fill(run, "-o", "yaml", "--cordon", "n2") == 0
         assert yaml.safe_load(run.out) == found
 
-    def test_the_pods_of_a_workload(self, run: Run) -> None:
+    def test_fills_with_a_workloads_pods(self, run: Run) -> None:
         assert self.fill(run, pod=DEPLOYMENT) == 0
         assert run.out.startswith("5 copies of default/shop fit")
 
-    def test_none(self, run: Run) -> None:
+    def test_reports_that_no_copy_fits(self, run: Run) -> None:
         assert self.fill(run, "--cordon", "*") == 0
         assert "No copy of default/job fits on any of 2 nodes.\n" in run.out
 
-    def test_a_limit(self, run: Run) -> None:
+    def test_stops_at_the_fill_limit(self, run: Run) -> None:
         assert self.fill(run, "--fill-limit", "2") == 0
         assert run.out.startswith("At least 2 copies of default/job fit, on ")
 
-    def test_enough_or_not(self, run: Run) -> None:
+    def test_at_least_sets_the_exit_status(self, run: Run) -> None:
         assert self.fill(run, "--at-least", "5") == 0
         assert self.fill(run, "--at-least", "6") == 1
 
@@ -71,21 +71,21 @@ class TestFill:
             (["-o", "html"], "-o html shows where pods go"),
         ],
     )
-    def test_flags_that_can_not_be_used(self, run: Run, arguments: list[str], message: str) -> None:
+    def test_rejects_conflicting_flags(self, run: Run, arguments: list[str], message: str) -> None:
         assert self.fill(run, *arguments) == 2
         assert message in run.err
 
-    def test_without_a_pod(self, run: Run) -> None:
+    def test_at_least_requires_fill(self, run: Run) -> None:
         assert run("-f", "c.yaml", "--at-least", "3") == 2
         assert "--fill-limit and --at-least require --fill POD.yaml" in run.err
 
-    def test_files_that_have_no_single_pod(self, run: Run) -> None:
+    def test_rejects_a_file_without_exactly_one_pod(self, run: Run) -> None:
         assert self.fill(run, pod=small_cluster().split("---")[0]) == 2
         assert "no pods or workloads; --fill needs exactly one" in run.err
         assert self.fill(run, pod=f"{self.POD}\n---\n{DEPLOYMENT}") == 2
         assert "2 pods or workloads; --fill needs exactly one" in run.err
 
-    def test_a_pod_that_is_held_back(self, run: Run) -> None:
+    def test_rejects_a_gated_pod(self, run: Run) -> None:
         gated = self.POD.replace("spec: {", "spec: {schedulingGates: [{name: g}], ")
         assert self.fill(run, pod=gated) == 2
         assert "pod.yaml: the pod is gated by a PreEnqueue plugin or a scheduling gate" in run.err

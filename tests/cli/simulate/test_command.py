@@ -1,4 +1,4 @@
-"""`berth simulate` from end to end, but for the terminal."""
+"""End-to-end tests of `berth simulate`, without a terminal."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ class TestOutput:
         assert "NodeResourcesFit" in run.out
         assert "REJECTED BY" in run.out
 
-    def test_json_and_yaml_hold_the_same(self, run: Run) -> None:
+    def test_json_and_yaml_have_the_same_content(self, run: Run) -> None:
         path = run.write("c.yaml", CLUSTER)
         decisions = run.decisions("-f", path)
         assert [(d["pod"], d["node"], d["status"]) for d in decisions] == [
@@ -78,19 +78,19 @@ class TestOutput:
         assert run.out.rstrip().endswith("</html>")
         assert run.err.startswith("Wrote a report of 2 pods, ")
 
-    def test_nothing_to_schedule_is_told_on_standard_error(self, run: Run) -> None:
+    def test_reports_no_pods_on_standard_error(self, run: Run) -> None:
         assert run("-f", run.write("c.yaml", small_cluster())) == 0
         assert (run.out, run.err) == ("", "No pods to schedule.\n")
 
     def test_nothing_to_schedule_is_an_empty_list_in_json(self, run: Run) -> None:
         assert run.decisions("-f", run.write("c.yaml", small_cluster())) == []
 
-    def test_what_was_left_out_is_told_on_standard_error(self, run: Run) -> None:
+    def test_reports_ignored_kinds_on_standard_error(self, run: Run) -> None:
         secret = "{apiVersion: v1, kind: Secret, metadata: {name: d}}"
         assert run("-f", run.write("c.yaml", f"{CLUSTER.replace('other', 'berth')}\n---\n{secret}\n")) == 0
         assert run.err == "Ignored because scheduling does not read them: 1 Secret.\n"
 
-    def test_the_same_input_comes_out_the_same(self, run: Run) -> None:
+    def test_output_is_deterministic(self, run: Run) -> None:
         nodes = [
             f"{{apiVersion: v1, kind: Node, metadata: {{name: n{i}}}, status: {{capacity: {{pods: 9}}}}}}"
             for i in "abcdef"
@@ -110,21 +110,21 @@ class TestInput:
         found = run.decisions("-f", str(run.directory / "d"), "-f", str(run.directory / "pod.yaml"), "-f", "-")
         assert [decision["pod"] for decision in found] == ["default/small", "default/big"]
 
-    def test_without_a_configuration_pods_of_all_schedulers_count(self, run: Run) -> None:
+    def test_schedules_pods_of_all_schedulers_without_a_configuration(self, run: Run) -> None:
         assert len(run.decisions("-f", run.write("c.yaml", CLUSTER))) == 2
 
-    def test_a_configuration_among_the_documents(self, run: Run) -> None:
+    def test_uses_a_configuration_from_the_input(self, run: Run) -> None:
         found = run.decisions("-f", run.write("c.yaml", f"{CLUSTER}\n---\n{CONFIG}"))
         assert [decision["pod"] for decision in found] == ["default/big"]
 
-    def test_a_configuration_of_its_own(self, run: Run) -> None:
+    def test_uses_the_config_flag(self, run: Run) -> None:
         path = run.write("config.yaml", CONFIG)
         found = run.decisions("-f", run.write("c.yaml", CLUSTER), "--config", path)
         assert [decision["pod"] for decision in found] == ["default/big"]
         assert run.err == "Skipped because they name other schedulers: 1 of default-scheduler.\n"
 
     def test_label_keys_are_merged_as_an_api_server_does(self, run: Run) -> None:
-        """Old and new revision repel their own kind only."""
+        """Anti-affinity applies only between pods of the same revision."""
         text = """
 {apiVersion: v1, kind: Node, metadata: {name: n1, labels: {host: n1}}, status: {allocatable: {pods: 9}}}
 ---
@@ -162,7 +162,7 @@ class TestErrors:
             (CONFIG.replace("profiles", "profile"), 'unknown field "profile", did you mean "profiles"?'),
         ],
     )
-    def test_input_that_can_not_be_used(self, run: Run, text: str, message: str) -> None:
+    def test_rejects_invalid_input(self, run: Run, text: str, message: str) -> None:
         path = run.write("c.yaml", text)
         assert run("-f", path) == 2
         assert run.out == ""
@@ -180,17 +180,17 @@ class TestErrors:
             (["-f", "-", "--feature-gates", "Nonsense=true"], "Nonsense"),
         ],
     )
-    def test_flags_that_can_not_be_used(self, run: Run, arguments: list[str], message: str) -> None:
+    def test_rejects_invalid_flags(self, run: Run, arguments: list[str], message: str) -> None:
         assert run(*arguments) == 2
         assert run.out == ""
         assert message in run.err
 
-    def test_two_configurations(self, run: Run) -> None:
+    def test_rejects_a_configuration_in_both_input_and_flag(self, run: Run) -> None:
         path = run.write("config.yaml", CONFIG)
         assert run("-f", path, "--config", path) == 2
         assert "a KubeSchedulerConfiguration and --config names another one" in run.err
 
-    def test_a_broken_file_after_a_good_one_leaves_nothing_half_done(self, run: Run) -> None:
+    def test_prints_no_result_if_a_later_file_is_invalid(self, run: Run) -> None:
         assert run("-f", run.write("a.yaml", CLUSTER), "-f", run.write("b.yaml", "kind: Pod")) == 2
         assert run.out == ""
 
@@ -205,12 +205,12 @@ class TestJsonLines:
         assert run("--jsonl") == 0
         return [json.loads(line) for line in run.out.splitlines()]
 
-    def test_one_decision_a_line(self, run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+    def test_writes_one_decision_per_line(self, run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
         lines = [json.dumps({"id": i, "objects": [NODE], "pod": {"metadata": {"name": "p"}}}) for i in (1, 2)]
         found = self.run_lines(run, monkeypatch, *lines, "")
         assert [(decision["id"], decision["best"]) for decision in found] == [(1, ["n"]), (2, ["n"])]
 
-    def test_a_broken_line_does_not_keep_the_others_from_it(self, run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+    def test_continues_after_an_invalid_line(self, run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
         good = json.dumps({"id": 2, "objects": [NODE], "pod": {"metadata": {"name": "p"}}})
         broken, decided = self.run_lines(run, monkeypatch, '{"id": 1', good)
         assert broken["id"] is None
@@ -220,7 +220,7 @@ class TestJsonLines:
 
 @contextmanager
 def live_cluster(**objects: list[dict[str, Any]]) -> Iterator[FakeApiServer]:
-    """An API server in a thread of its own, with lists of these objects by plural name."""
+    """Run a fake API server in a thread. It lists `objects`, keyed by plural name."""
     ready = threading.Event()
     done: list[tuple[asyncio.AbstractEventLoop, asyncio.Event]] = []
     server = FakeApiServer()
@@ -253,7 +253,7 @@ class TestLiveCluster:
         containers = [{"name": "c", "resources": {"requests": {"cpu": "1"}}}]
         return {"metadata": {"name": name, "namespace": "default"}, "spec": {"containers": containers, **spec}}
 
-    def test_its_pending_pods_are_placed_and_nothing_is_written(self, run: Run) -> None:
+    def test_schedules_pending_pods_without_writing(self, run: Run) -> None:
         pods = [self.pod("running", nodeName="n1"), self.pod("waiting")]
         with live_cluster(nodes=[self.node("n1", "2")], pods=pods) as server:
             path = write_kubeconfig(run.directory / "kubeconfig", server)
@@ -283,7 +283,7 @@ class TestLiveCluster:
             assert run("--from-cluster", "--context", "elsewhere") == 2
         assert "elsewhere" in run.err
 
-    def test_files_add_to_it_and_take_the_place_of_its_objects(self, run: Run) -> None:
+    def test_files_add_and_replace_live_objects(self, run: Run) -> None:
         files = run.write(
             "new.yaml",
             "{apiVersion: v1, kind: Node, metadata: {name: n1}, status: {allocatable: {cpu: 1, pods: 9}}}\n---\n"
@@ -295,7 +295,7 @@ class TestLiveCluster:
             found = run.decisions("--from-cluster", "--kubeconfig", path, "-f", files)
         assert [(d["pod"], d["node"]) for d in found] == [("default/new", "n2")]
 
-    def test_a_cluster_that_can_not_be_reached(self, run: Run) -> None:
+    def test_reports_an_unreachable_cluster(self, run: Run) -> None:
         server = FakeApiServer(url="http://127.0.0.1:9")
         path = write_kubeconfig(run.directory / "kubeconfig", server)
         assert run("--from-cluster", "--kubeconfig", path) == 2
@@ -307,17 +307,17 @@ class TestWhatIf:
         path = run.write("c.yaml", small_cluster())
         return [(d["pod"], d["node"]) for d in run.decisions("-f", path, *arguments)]
 
-    def test_a_node_drained(self, run: Run) -> None:
+    def test_drain_reschedules_the_nodes_pods(self, run: Run) -> None:
         assert self.places(run, "--drain", "n1") == [("default/web-5d-1", "n2")]
 
-    def test_a_node_gone(self, run: Run) -> None:
+    def test_without_node_reschedules_its_pods(self, run: Run) -> None:
         assert self.places(run, "--without-node", "n1") == [("default/web-5d-1", "n2")]
 
-    def test_a_workload_scaled(self, run: Run) -> None:
+    def test_scale_adds_pods(self, run: Run) -> None:
         found = self.places(run, "--scale", "deployment/web=3")
         assert found == [("default/web-5d-new-1", "n2"), ("default/web-5d-new-2", None)]
 
-    def test_changes_are_made_in_the_order_they_are_written_in(self, run: Run) -> None:
+    def test_applies_changes_in_command_line_order(self, run: Run) -> None:
         cordoned = self.places(
             run, "--cordon", "n1", "--add-nodes", "1=n1", "--scale", "deploy/web=2", "--cordon", "n2"
         )
@@ -325,33 +325,33 @@ class TestWhatIf:
         all_cordoned = self.places(run, "--add-nodes", "1=n1", "--cordon", "*", "--scale", "deploy/web=2")
         assert all_cordoned == [("default/web-5d-new-1", None)]
 
-    def test_running_pods_placed_anew(self, run: Run) -> None:
+    def test_reschedule_schedules_running_pods_again(self, run: Run) -> None:
         assert [name for name, _ in self.places(run, "--reschedule")] == ["default/web-5d-1"]
 
-    def test_what_was_changed_is_the_first_line(self, run: Run) -> None:
+    def test_prints_the_changes_on_the_first_line(self, run: Run) -> None:
         path = run.write("c.yaml", small_cluster())
         assert run("-f", path, "--add-nodes", "1=n1", "--drain", "n1") == 0
         assert run.out.splitlines()[0] == "What if: added 1 node like n1; drained n1: 1 pod to reschedule"
         assert run.out.splitlines()[2].split() == ["POD", "NODE", "STATUS", "MESSAGE"]
 
-    def test_and_a_list_in_json(self, run: Run) -> None:
+    def test_lists_the_changes_in_json(self, run: Run) -> None:
         assert run("-f", run.write("c.yaml", small_cluster()), "--cordon", "n1", "-o", "json") == 0
         assert json.loads(run.out)["changes"] == ["cordoned n1"]
 
-    def test_objects_of_a_later_file_lie_over_those_of_an_earlier_one(self, run: Run) -> None:
+    def test_a_later_file_overrides_an_earlier_one(self, run: Run) -> None:
         over = run.write("over.yaml", "{apiVersion: v1, kind: Node, metadata: {name: n2}, spec: {unschedulable: true}}")
         path = run.write("c.yaml", small_cluster())
         assert run("-f", path, "-f", over, "--drain", "n1") == 0
         assert run.out.splitlines()[0].startswith(f"What if: 1 object replaced by {over}; drained n1")
         assert "Unschedulable" in run.out
 
-    def test_a_field_of_the_configuration(self, run: Run) -> None:
+    def test_set_changes_a_configuration_field(self, run: Run) -> None:
         path = run.write("c.yaml", CLUSTER)
         profile = "profiles[other].plugins.multiPoint.disabled[NodeResourcesFit].name=NodeResourcesFit"
         found = run.decisions("-f", path, "--set", profile)
         assert [(d["pod"], d["node"]) for d in found] == [("default/small", "n1"), ("default/big", "n1")]
 
-    def test_deployments_that_have_no_pods_get_some(self, run: Run) -> None:
+    def test_creates_the_missing_pods_of_a_deployment(self, run: Run) -> None:
         found = run.decisions("-f", run.write("c.yaml", f"{small_cluster()}\n---\n{DEPLOYMENT}"))
         assert [d["pod"] for d in found] == ["default/shop-new-1", "default/shop-new-2", "default/shop-new-3"]
         assert run.err == "Created 3 pods for Deployment default/shop, which had none.\n"
@@ -367,25 +367,25 @@ class TestWhatIf:
             (["--set", "percentOfNodes=3"], '--set: unknown field "percentOfNodes"'),
         ],
     )
-    def test_what_can_not_be_tried(self, run: Run, arguments: list[str], message: str) -> None:
+    def test_rejects_invalid_changes(self, run: Run, arguments: list[str], message: str) -> None:
         assert run("-f", run.write("c.yaml", small_cluster()), *arguments) == 2
         assert run.out == ""
         assert message in run.err
 
 
 class TestFailOn:
-    def test_pods_that_stay_pending(self, run: Run) -> None:
+    def test_fails_on_pending_pods(self, run: Run) -> None:
         path = run.write("c.yaml", small_cluster())
         assert run("-f", path, "--scale", "deploy/web=3") == 0
         assert run("-f", path, "--scale", "deploy/web=3", "--fail-on", "pending") == 1
         assert "default/web-5d-new-2" in run.out
         assert run("-f", path, "--scale", "deploy/web=2", "--fail-on", "pending") == 0
 
-    def test_pods_that_are_held_back_on_purpose_do_not_count(self, run: Run) -> None:
+    def test_gated_pods_do_not_count_as_pending(self, run: Run) -> None:
         gated = "{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {schedulingGates: [{name: g}]}}"
         assert run("-f", run.write("c.yaml", f"{small_cluster()}\n---\n{gated}"), "--fail-on", "pending") == 0
 
-    def test_pods_that_others_had_to_leave_for(self, run: Run) -> None:
+    def test_fails_on_preemption(self, run: Run) -> None:
         urgent = (
             "{apiVersion: v1, kind: Pod, metadata: {name: p}, "
             "spec: {priority: 9, containers: [{name: c, resources: {requests: {cpu: 4}}}]}}"
@@ -396,7 +396,7 @@ class TestFailOn:
 
 
 class TestExpect:
-    def test_as_before_or_not(self, run: Run) -> None:
+    def test_fails_only_if_placements_differ(self, run: Run) -> None:
         path = run.write("c.yaml", small_cluster())
         assert run("-f", path, "--drain", "n1", "-o", "json") == 0
         expected = run.write("old.json", run.out)
@@ -404,7 +404,7 @@ class TestExpect:
         assert run("-f", path, "--drain", "n1", "--cordon", "n2", "--expect", expected) == 1
         assert "default/web-5d-1 was expected on n2, and is on no node.\n" in run.err
 
-    def test_what_can_not_be_expected(self, run: Run) -> None:
+    def test_rejects_an_invalid_file_or_conflicting_flags(self, run: Run) -> None:
         path = run.write("c.yaml", small_cluster())
         assert run("-f", path, "--expect", path) == 2
         assert "not the output of `berth simulate -o json`" in run.err

@@ -1,4 +1,4 @@
-"""What `berth simulate` prints of a comparison."""
+"""The output of `berth simulate` for a comparison."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def run(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> Run:
 
 
 class TestComparison:
-    def test_with_the_input_as_it_is(self, run: Run) -> None:
+    def test_compares_with_the_unchanged_input(self, run: Run) -> None:
         path = run.write("c.yaml", PREFERRING)
         assert run("-f", path, "--set", FIT, "--compare") == 0
         lines = run.out.splitlines()
@@ -55,7 +55,7 @@ class TestComparison:
         assert "NodeAffinity +200" in row
         assert "B: large leads small by" in row
 
-    def test_two_configurations(self, run: Run) -> None:
+    def test_compares_two_configurations(self, run: Run) -> None:
         plain = CONFIG.replace("other", "default-scheduler")
         weights = "plugins: {multiPoint: {enabled: [{name: NodeResourcesFit, weight: 100}]}}"
         a, b = run.write("a.yaml", plain), run.write("b.yaml", plain.replace("}]", f", {weights}}}]"))
@@ -69,16 +69,16 @@ class TestComparison:
         assert run("-f", path, "--config", a, "--config", b, "-o", "yaml") == 0
         assert yaml.safe_load(run.out) == found
 
-    def test_wide_has_all_points(self, run: Run) -> None:
+    def test_wide_shows_all_scores(self, run: Run) -> None:
         assert run("-f", run.write("c.yaml", PREFERRING), "--set", FIT, "--compare", "-o", "wide") == 0
         assert "PLUGIN                            A small   A large   B large   B small" in run.out
 
-    def test_nothing_that_differs(self, run: Run) -> None:
+    def test_reports_identical_results(self, run: Run) -> None:
         path = run.write("c.yaml", PREFERRING)
         assert run("-f", path, "--uncordon", "small", "--compare", "--fail-on", "moved") == 0
         assert "The one pod has the same result." in run.out
 
-    def test_a_drain_is_compared_with_where_pods_are(self, run: Run) -> None:
+    def test_compares_a_drain_with_the_current_placement(self, run: Run) -> None:
         path = run.write("c.yaml", small_cluster())
         assert run("-f", path, "--drain", "n1", "--compare", "--fail-on", "moved") == 1
         assert "default/web-5d-1   n1   n2" in run.out
@@ -93,6 +93,6 @@ class TestComparison:
             (["--fail-on", "moved"], "--fail-on moved requires two --config, or --compare"),
         ],
     )
-    def test_flags_that_can_not_be_used(self, run: Run, arguments: list[str], message: str) -> None:
+    def test_rejects_invalid_flags(self, run: Run, arguments: list[str], message: str) -> None:
         assert run("-f", "c.yaml", *arguments) == 2
         assert message in run.err

@@ -1,4 +1,4 @@
-"""What `berth simulate` prints."""
+"""The table, JSON and YAML output of decisions."""
 
 from __future__ import annotations
 
@@ -44,14 +44,14 @@ DECISIONS = [
 
 
 def as_json(decisions: list[PodDecision]) -> str:
-    """What is printed with -o json."""
+    """Return the output of -o json."""
     out = io.BytesIO()
     print_json(decisions, out)
     return out.getvalue().decode()
 
 
 def parsed(form: str) -> list[dict[str, Any]]:
-    """The decisions that JSON or YAML output holds."""
+    """Return the decisions parsed from JSON or YAML output."""
     value = json.loads(as_json(DECISIONS)) if form == "json" else yaml.safe_load(as_yaml(DECISIONS))
     assert list(value) == ["decisions"]
     found: list[dict[str, Any]] = value["decisions"]
@@ -59,8 +59,8 @@ def parsed(form: str) -> list[dict[str, Any]]:
 
 
 @pytest.mark.parametrize("form", ["json", "yaml"])
-class TestAllThereIs:
-    def test_the_documented_fields_come_first_and_are_always_there(self, form: str) -> None:
+class TestStructuredOutput:
+    def test_documented_fields_are_always_present_and_first(self, form: str) -> None:
         documented = ["pod", "node", "status", "message", "nominatedNode", "victims", "feasible", "infeasible", "best"]
         assert [list(decision)[:9] for decision in parsed(form)] == [documented, documented]
 
@@ -72,7 +72,7 @@ class TestAllThereIs:
         assert second["message"] == "0/1 nodes are available: 1 Insufficient cpu."
         assert (second["feasible"], second["infeasible"], second["best"]) == ({}, {}, [])
 
-    def test_details_are_those_of_the_record(self, form: str) -> None:
+    def test_includes_the_records_details(self, form: str) -> None:
         first, second = parsed(form)
         assert first["feasible"]["n1"] == {
             "total": 300,
@@ -90,7 +90,7 @@ def test_json_ends_with_a_newline() -> None:
     assert as_json([]) == '{\n  "decisions": []\n}\n'
 
 
-def test_yaml_does_not_refer_back() -> None:
+def test_yaml_has_no_anchors_or_aliases() -> None:
     assert "&" not in as_yaml(DECISIONS)
     assert "*" not in as_yaml(DECISIONS)
 
@@ -124,7 +124,7 @@ def test_wide_table_has_scores_and_reasons() -> None:
     ]
 
 
-def test_a_scheduled_pod_is_listed_with_those_that_went_for_it() -> None:
+def test_table_lists_a_scheduled_pods_victims() -> None:
     stream = io.StringIO()
     print_table([msgspec.structs.replace(DECISIONS[0], victims=("default/low", "default/lower"))], stream)
     assert stream.getvalue().splitlines()[1].endswith("Scheduled   preempted default/low, default/lower")

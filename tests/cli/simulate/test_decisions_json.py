@@ -1,4 +1,4 @@
-"""Decisions written piece by piece are what they would be as one value."""
+"""Streamed JSON equals the same document encoded at once."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def decision(
     infeasible: Mapping[str, NodeRejection] | None = None,
     **details: Any,
 ) -> PodDecision:
-    """A decision, pending unless a node fits."""
+    """Return a decision, which is pending unless a node is feasible."""
     fits = feasible or {}
     record = DecisionRecord(feasible=fits, infeasible=infeasible or {}, best=tuple(fits)[:1], **details)
     return PodDecision(pod=pod, node=next(iter(fits), None), status="Scheduled", message='a „word"\n', record=record)
@@ -42,7 +42,7 @@ def printed(*decisions: PodDecision, changes: tuple[str, ...] = ()) -> str:
 
 
 def whole(*decisions: PodDecision, changes: tuple[str, ...] = ()) -> str:
-    """The same made as one value first, in the documented order."""
+    """Encode the document at once, in the documented key order."""
     values = []
     for one in decisions:
         record = msgspec.to_builtins(one.record)
@@ -87,11 +87,11 @@ def whole(*decisions: PodDecision, changes: tuple[str, ...] = ()) -> str:
     ids=lambda decisions: "-".join(one.pod.partition("/")[2] for one in decisions) or "nothing",
 )
 @pytest.mark.parametrize("changes", [(), ("drained n1", 'set "x"')], ids=["unchanged", "changed"])
-def test_the_pieces_make_the_whole(decisions: list[PodDecision], changes: tuple[str, ...]) -> None:
+def test_streamed_json_equals_the_whole_document(decisions: list[PodDecision], changes: tuple[str, ...]) -> None:
     assert printed(*decisions, changes=changes) == whole(*decisions, changes=changes)
 
 
-def test_equal_values_need_not_be_the_same_object() -> None:
+def test_encodes_equal_but_distinct_objects() -> None:
     again = NodeScore(OTHER.total, dict(OTHER.plugins))
     decisions = [decision("a/one", feasible={"n1": OTHER}), decision("a/two", feasible={"n1": again})]
     assert printed(*decisions) == whole(*decisions)

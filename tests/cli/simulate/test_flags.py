@@ -1,4 +1,4 @@
-"""The flags of `berth simulate`: which may be repeated, in which order changes are made, what holds by default."""
+"""The flags of `berth simulate`: defaults, repetition and the order of changes."""
 
 from __future__ import annotations
 
@@ -23,12 +23,12 @@ def test_by_default_nothing_is_read_or_changed() -> None:
     assert (given.output, given.seed, given.fail_on) == ("table", 0, [])
 
 
-def test_two_runs_share_no_list() -> None:
+def test_default_lists_are_not_shared_between_runs() -> None:
     flags("--drain", "n1", "-f", "x")
     assert (flags().changes, flags().filename) == ([], [])
 
 
-def test_changes_of_all_kinds_are_made_in_the_order_in_which_they_are_written() -> None:
+def test_keeps_changes_in_command_line_order() -> None:
     given = flags(
         "--drain", "n1", "--scale", "deployment/web=3", "--add-nodes", "2=n1", "--drain", "n2", "--reschedule"
     )
@@ -42,11 +42,11 @@ def test_changes_of_all_kinds_are_made_in_the_order_in_which_they_are_written() 
 
 
 @pytest.mark.parametrize(("arguments", "pods"), [([], "*"), (["shop/web-*"], "shop/web-*")])
-def test_all_pods_are_placed_anew_unless_some_are_named(arguments: list[str], pods: str) -> None:
+def test_reschedule_defaults_to_all_pods(arguments: list[str], pods: str) -> None:
     assert flags("--reschedule", *arguments).changes == [("--reschedule", pods)]
 
 
-def test_what_may_be_repeated_adds_up() -> None:
+def test_repeated_flags_accumulate() -> None:
     given = flags("-f", "a", "-f", "b", "--config", "c", "--config", "d", "--set", "e=1", "--set", "f=2")
     assert (given.filename, given.configs, given.settings) == (["a", "b"], ["c", "d"], ["e=1", "f=2"])
     assert flags("--fail-on", "pending", "--fail-on", "moved").fail_on == ["pending", "moved"]
@@ -63,7 +63,7 @@ def test_what_may_be_repeated_adds_up() -> None:
         (["--drai", "n1"], "unrecognized arguments: --drai n1"),
     ],
 )
-def test_what_makes_no_sense_is_said_with_its_flag(
+def test_an_invalid_value_error_names_its_flag(
     arguments: list[str], said: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     with pytest.raises(SystemExit) as ended:

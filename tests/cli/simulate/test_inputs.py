@@ -1,4 +1,4 @@
-"""What `berth simulate` is to work on: which flags make sense together, and where configuration and pods come from."""
+"""Flag validation, and loading the configuration and the `--fill` pod."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def flags(*arguments: str) -> argparse.Namespace:
     ],
     ids=" ".join,
 )
-def test_flags_that_make_sense_together(arguments: list[str]) -> None:
+def test_accepts_compatible_flags(arguments: list[str]) -> None:
     check_usage(flags(*arguments))
     check_filling(flags(*arguments))
 
@@ -74,7 +74,7 @@ def test_flags_that_make_sense_together(arguments: list[str]) -> None:
         ([*F, "--kubeconfig", "k"], "require --from-cluster"),
     ],
 )
-def test_flags_that_do_not(arguments: list[str], said: str) -> None:
+def test_rejects_conflicting_flags(arguments: list[str], said: str) -> None:
     with pytest.raises(UsageError, match=said):
         check_usage(flags(*arguments))
 
@@ -90,7 +90,7 @@ def test_flags_that_do_not(arguments: list[str], said: str) -> None:
         ([*F, "--fill", "p", "--fill-limit", "4", "--at-least", "5"], "could never pass"),
     ],
 )
-def test_questions_that_exclude_each_other(arguments: list[str], said: str) -> None:
+def test_rejects_conflicting_modes(arguments: list[str], said: str) -> None:
     with pytest.raises(UsageError, match=said):
         check_filling(flags(*arguments))
 
@@ -104,7 +104,7 @@ def test_questions_that_exclude_each_other(arguments: list[str], said: str) -> N
         ([*F, "--compare"], True),
     ],
 )
-def test_two_sides_are_compared_if_there_are_two(arguments: list[str], two: bool) -> None:
+def test_detects_a_comparison(arguments: list[str], two: bool) -> None:
     assert compares(flags(*arguments)) is two
 
 
@@ -118,11 +118,11 @@ def write(tmp_path: Path) -> Callable[[str, str], str]:
     return write
 
 
-class TestPodToFillWith:
-    def test_the_one_pod_of_a_file(self, write) -> None:
+class TestFillPod:
+    def test_reads_the_only_pod_of_a_file(self, write) -> None:
         assert read_pod(write("p.yaml", POD % "web")).metadata.name == "web"
 
-    def test_or_one_as_its_workload_makes_them(self, write) -> None:
+    def test_builds_a_pod_from_the_only_workload(self, write) -> None:
         made = read_pod(write("d.yaml", DEPLOYMENT))
         assert made.metadata.name == "shop"
         assert made.spec.containers[0].resources.requests == {"cpu": "1"}
@@ -135,7 +135,7 @@ class TestPodToFillWith:
             (POD % "a" + "---\n" + DEPLOYMENT, "2 pods or workloads; --fill needs exactly one"),
         ],
     )
-    def test_anything_else_is_no_answer_to_which(self, write, text: str, said: str) -> None:
+    def test_rejects_a_file_without_exactly_one_pod_or_workload(self, write, text: str, said: str) -> None:
         with pytest.raises(ManifestError, match=said):
             read_pod(write("x.yaml", text))
 
@@ -144,29 +144,29 @@ class TestConfiguration:
     def read(self, path: str = "", inputs: tuple[str, ...] = (), settings: tuple[str, ...] = ()) -> Given:
         return read_config(path, read_manifests(inputs), settings, all_plugins(), FeatureGates())
 
-    def test_without_one_the_default_profile_takes_every_pod(self) -> None:
+    def test_the_default_profile_schedules_every_pod(self) -> None:
         given = self.read()
         assert (given.takes_all, given.source) == (True, "")
         assert [profile.scheduler_name for profile in given.config.profiles] == ["default-scheduler"]
 
-    def test_a_file_is_named_by_the_flag(self, write) -> None:
+    def test_reads_the_file_of_the_config_flag(self, write) -> None:
         path = write("config.yaml", CONFIG)
         given = self.read(path)
         assert (given.takes_all, given.source) == (False, path)
         assert [profile.scheduler_name for profile in given.config.profiles] == ["other"]
 
-    def test_or_one_is_among_the_inputs(self, write) -> None:
+    def test_reads_a_configuration_from_the_input(self, write) -> None:
         given = self.read(inputs=(write("config.yaml", CONFIG),))
         assert not given.takes_all
         assert [profile.scheduler_name for profile in given.config.profiles] == ["other"]
 
-    def test_but_not_both(self, write) -> None:
+    def test_rejects_a_configuration_in_both_input_and_flag(self, write) -> None:
         path = write("config.yaml", CONFIG)
         with pytest.raises(ManifestError, match="and --config names another one"):
             self.read(path, inputs=(path,))
 
     @pytest.mark.parametrize("where", ["nowhere", "a file", "the inputs"])
-    def test_fields_are_set_over_whatever_there_is(self, write, where: str) -> None:
+    def test_set_applies_to_any_configuration_source(self, write, where: str) -> None:
         path = write("config.yaml", CONFIG)
         given = self.read(
             path if where == "a file" else "",
@@ -176,6 +176,6 @@ class TestConfiguration:
         assert given.config.percentage_of_nodes_to_score == 7
         assert given.takes_all is (where == "nowhere")
 
-    def test_a_field_that_there_is_not_is_refused_by_where_it_was_set(self) -> None:
+    def test_an_unknown_field_error_names_the_set_flag(self) -> None:
         with pytest.raises(ConfigError, match=r"^--set: "):
             self.read(settings=("bogus=1",))

@@ -1,4 +1,4 @@
-"""`berth simulate --snapshot` from end to end."""
+"""End-to-end tests of `berth simulate --snapshot`."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def cluster(tmp_path: Path) -> str:
     return str(path)
 
 
-def test_saved_and_used(cluster: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_simulates_on_a_saved_snapshot(cluster: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     target = tmp_path / "s.tar.zst"
     assert main(["simulate", "-f", cluster, "--snapshot", str(target)]) == 0
     out, err = capsys.readouterr()
@@ -37,14 +37,14 @@ def test_saved_and_used(cluster: str, tmp_path: Path, capsys: pytest.CaptureFixt
     assert capsys.readouterr().out.splitlines()[-1].startswith("shop/web   n1")
 
 
-def test_only_its_owner_may_read_it_and_nothing_is_left_beside_it(cluster: str, tmp_path: Path) -> None:
+def test_file_is_owner_only_and_no_temporary_file_remains(cluster: str, tmp_path: Path) -> None:
     target = tmp_path / "s.tar.zst"
     assert main(["simulate", "-f", cluster, "--snapshot", str(target)]) == 0
     assert stat.S_IMODE(target.stat().st_mode) == 0o600
     assert sorted(path.name for path in tmp_path.iterdir()) == ["cluster.yaml", "s.tar.zst"]
 
 
-def test_anonymous_with_a_list_of_pseudonyms(cluster: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_anonymizes_and_writes_the_pseudonyms(cluster: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     target, names = tmp_path / "s.tar.zst", tmp_path / "names.json"
     arguments = ["simulate", "-f", cluster, "--snapshot", str(target), "--anonymize", "--pseudonyms", str(names)]
     assert main(arguments) == 0
@@ -64,14 +64,14 @@ def test_anonymous_with_a_list_of_pseudonyms(cluster: str, tmp_path: Path, capsy
         (["--snapshot", "/nowhere/x"], "/nowhere/"),
     ],
 )
-def test_what_can_not_be_done(
+def test_rejects_invalid_flags(
     cluster: str, arguments: list[str], problem: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert main(["simulate", "-f", cluster, *arguments]) == 2
     assert problem in capsys.readouterr().err
 
 
-def test_a_snapshot_that_can_not_be_read(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_reports_a_corrupt_snapshot(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "s.tar.zst"
     path.write_bytes(b"\x28\xb5\x2f\xfd rest")
     assert main(["simulate", "-f", str(path)]) == 2

@@ -1,4 +1,4 @@
-"""The sides that `berth simulate` places pods on: one, or two to compare."""
+"""The variants that `berth simulate` runs: one, or two to compare."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ WAITING = (
 
 @pytest.fixture
 def setting(tmp_path: Path) -> Callable[..., Setting]:
-    """What a command is about, by its flags; the cluster has nodes n1 (which is nearly full) and n2."""
+    """Return a factory of Settings from flags. The cluster has the nodes n1, which is nearly full, and n2."""
 
     def make(*arguments: str, cluster: str = f"{small_cluster()}\n---\n{WAITING}") -> Setting:
         path = tmp_path / "cluster.yaml"
@@ -46,19 +46,19 @@ def places(simulation: Any) -> dict[str, str | None]:
 
 
 class TestConfigurations:
-    def test_one_without_any(self, setting) -> None:
+    def test_uses_the_default_without_a_configuration(self, setting) -> None:
         (given,) = setting().configs()
         assert given.takes_all
 
-    def test_two_that_are_named(self, setting) -> None:
+    def test_loads_two_config_flags(self, setting) -> None:
         first, second = setting("--config", "CONFIG", "--config", "CONFIG").configs()
         assert first.source == second.source
 
-    def test_a_change_is_compared_with_the_same_configuration(self, setting) -> None:
+    def test_compare_uses_the_same_configuration_on_both_sides(self, setting) -> None:
         first, second = setting("--compare", "--drain", "n1", "--config", "CONFIG").configs()
         assert first.config == second.config
 
-    def test_a_field_that_is_set_is_set_on_the_changed_side_only(self, setting) -> None:
+    def test_set_applies_only_to_the_changed_side(self, setting) -> None:
         first, second = setting("--compare", "--set", "percentageOfNodesToScore=7").configs()
         assert (first.config.percentage_of_nodes_to_score, second.config.percentage_of_nodes_to_score) != (7, 7)
         assert second.config.percentage_of_nodes_to_score == 7
@@ -69,28 +69,28 @@ class TestSides:
         world, _ = changed_world(one.namespace, one.manifests)
         return one.sides(world, one.configs())
 
-    def test_a_change_and_the_input_as_it_is(self, setting) -> None:
+    def test_compare_pairs_the_unchanged_and_changed_input(self, setting) -> None:
         names, (before, after) = self.made(setting("--compare", "--without-node", "n2"))
         assert names == (AS_IT_IS, CHANGED)
         assert places(before(None))["default/new"] == "n2"
         assert places(after(None))["default/new"] is None
 
-    def test_two_configurations_at_the_same_objects(self, setting) -> None:
+    def test_two_configurations_share_the_same_objects(self, setting) -> None:
         names, (first, second) = self.made(setting("--config", "CONFIG", "--config", "CONFIG", "--without-node", "n2"))
         assert names[0].endswith("config.yaml")
         assert places(first(None)) == places(second(None))
 
-    def test_each_can_be_run_more_than_once(self, setting) -> None:
+    def test_a_side_can_run_more_than_once(self, setting) -> None:
         _, (before, _) = self.made(setting("--compare", "--without-node", "n2"))
         assert places(before(None)) == places(before(None))
 
 
-def test_a_pod_that_no_api_server_would_store_is_told_of_by_its_place(setting) -> None:
+def test_an_admission_error_names_the_file_and_document(setting) -> None:
     one = setting(cluster=f"{small_cluster()}\n---\n{WAITING.replace('spec: {', 'spec: {priorityClassName: gold, ')}")
     with pytest.raises(ManifestError, match=r"cluster\.yaml, document 4.*no PriorityClass with name gold was found"):
         changed_world(one.namespace, one.manifests)
 
 
-def test_decisions_are_checked_if_that_is_wanted() -> None:
+def test_self_check_runs_only_if_requested() -> None:
     assert checker(wanted=True) is check
     assert checker(wanted=False) is None

@@ -108,12 +108,12 @@ def test_drained_members_are_rescheduled_beside_a_configured_profile(run: Run) -
         ("--volcano-scheduler-name default-scheduler", "default-scheduler"),
     ],
 )
-def test_refusals(run: Run, flags: str, message: str) -> None:
+def test_rejects_unsupported_flags(run: Run, flags: str, message: str) -> None:
     assert (run(*BASE, *flags.split()), run.out) == (2, "")
     assert message in run.err
 
 
-def test_a_name_needs_a_conf(run: Run) -> None:
+def test_scheduler_name_requires_a_conf(run: Run) -> None:
     assert run(*FILES, "--volcano-scheduler-name", "x") == 2
     assert "requires --volcano-conf" in run.err
 

@@ -26,15 +26,15 @@ def rules(resource):
         ([host("n"), *(new_pod(name, {"cpu": 3}, nodeName="n") for name in "pq")], "exceed its cpu;"),
     ],
 )
-def test_each_is_named_once(items, text):
+def test_each_unsimulated_rule_is_reported_once(items, text):
     (finding,) = applied(*items, new_pod("a"), new_pod("b")).findings
     assert finding.kind == "NotSimulated"
     assert text in str(finding)
 
 
-def test_assigned_pods_that_fit_are_not_named():
+def test_assigned_pods_that_fit_are_not_reported():
     assert not applied(host("n"), new_pod("p", {"cpu": 4}, nodeName="n")).findings
 
 
-def test_webhooks_for_other_resources_are_not_named():
+def test_webhooks_for_other_resources_are_not_reported():
     assert not applied(make("ValidatingWebhookConfiguration", webhooks=[{"rules": rules("ingresses")}])).findings

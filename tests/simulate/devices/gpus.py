@@ -28,7 +28,7 @@ def device_class(**spec: Any) -> Manifest:
 
 
 def gpu_node(name: str, gpus: int = 1, cpu: int = 8, **device: Any) -> list[Manifest]:
-    """A node and its slice."""
+    """Return a node and its slice."""
     node = manifest("Node", name, {}, "v1") | {"status": {"allocatable": {"cpu": str(cpu), "pods": "99"}}}
     devices = [{"name": f"gpu-{index}", **device} for index in range(gpus)]
     pool = {"name": name, "generation": 1, "resourceSliceCount": 1}
@@ -51,7 +51,7 @@ def claim(name: str, **exactly: Any) -> Manifest:
 
 
 def allocated(name: str, node: str, *pods: str, device: str = "gpu-0", **metadata: Any) -> Manifest:
-    """A claim that holds a device of a node for these pods."""
+    """Return a claim that holds a device of a node for these pods."""
     term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [node]}]}
     results = [{"request": "gpu", "driver": DRIVER, "pool": node, "device": device}]
     status = {
@@ -72,13 +72,13 @@ def pod(name: str, **spec: Any) -> Manifest:
 
 
 def extended_pod(name: str, **spec: Any) -> Manifest:
-    """A pod that asks for example.com/gpu."""
+    """Return a pod that requests example.com/gpu."""
     container = {"name": "c", "resources": {"limits": {"example.com/gpu": "1"}}}
     return manifest("Pod", name, {"containers": [container], **spec}, "v1")
 
 
 def running(name: str, node: str, device: str = "gpu-0", phase: str = "Running", **spec: Any) -> list[Manifest]:
-    """A pod on a node and its generated claim, as a cluster stores them."""
+    """Return a bound pod and its generated claim, as a cluster stores them."""
     status = {
         "phase": phase,
         "conditions": [{"type": "Ready", "status": "True"}],

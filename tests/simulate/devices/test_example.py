@@ -21,7 +21,7 @@ def test_one_training_pod_stays_pending() -> None:
     assert result.findings == []
 
 
-def test_another_node_runs_it() -> None:
+def test_an_added_node_runs_the_pending_pod() -> None:
     assert Result([], "-f . --add-nodes 1=large --fail-on pending").status == 0
 
 

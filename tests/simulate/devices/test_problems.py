@@ -55,7 +55,7 @@ def test_a_running_pod_without_an_allocation_is_reported(objects: list[gpus.Mani
         (gpu_node("b", basic={}), "unknown field spec.devices[0].basic"),
     ],
 )
-def test_what_is_not_simulated_is_named(objects: list[gpus.Manifest], text: str) -> None:
+def test_unsimulated_features_are_reported(objects: list[gpus.Manifest], text: str) -> None:
     (finding,) = Result([*gpu_node("a"), *objects]).findings
     assert finding.startswith("NotSimulated")
     assert text in finding

@@ -15,7 +15,7 @@ def fill(objects: list[gpus.Manifest], copied: gpus.Manifest) -> dict[str, Any]:
     return found
 
 
-def test_devices_bind_first() -> None:
+def test_devices_run_out_first() -> None:
     objects = [gpus.device_class(), gpus.template(count=2), *gpu_node("a", 4), *gpu_node("b", 4), *running("x", "a")]
     filling = fill(objects, pod("p"))
     assert (filling["where"], filling["binds"]) == ({"a": 1, "b": 2}, "devices")
@@ -31,7 +31,7 @@ def test_devices_that_the_selectors_reject_are_not_counted() -> None:
     assert (room["freeBefore"], room["freeAfter"], room["enoughFor"]) == (2, 0, 2)
 
 
-def test_cpu_binds_before_plentiful_devices() -> None:
+def test_cpu_runs_out_before_plentiful_devices() -> None:
     filling = fill([*BASE, *gpu_node("a", 8, cpu=2)], gpus.workload("w"))
     assert (filling["copies"], filling["binds"], filling["room"][-1]["freeAfter"]) == (2, "cpu", 6)
 
@@ -54,7 +54,7 @@ def test_copies_share_a_named_claim() -> None:
     assert (filling["copies"], filling["binds"]) == (3, "cpu")
 
 
-def test_a_quota_on_devices_ends_it() -> None:
+def test_a_device_quota_limits_the_copies() -> None:
     filling = fill([*BASE, *gpu_node("a", 4), gpus.quota({"gpu.deviceclass.resource.k8s.io/devices": "2"})], pod("p"))
     assert (filling["copies"], filling["rejected"]) == (2, True)
 

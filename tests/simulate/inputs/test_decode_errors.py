@@ -1,4 +1,4 @@
-"""Telling which field of an object does not decode."""
+"""Decoding errors name their field."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ QUOTES = "; put it in quotes if it is a string"
 
 
 def told(value: dict[str, Any]) -> str:
-    """What is told about a pod that does not decode."""
+    """Return the error message for a pod that does not decode."""
     with pytest.raises(DecodeError) as caught:
         decode_as(Pod, value)
     return explained(caught.value, value)
@@ -37,9 +37,9 @@ def told(value: dict[str, Any]) -> str:
         ({"spec": []}, "spec: Expected `object`, got `array`"),
     ],
 )
-def test_the_field_is_named_down_to_the_key(value: dict[str, Any], text: str) -> None:
+def test_error_names_the_field_and_map_key(value: dict[str, Any], text: str) -> None:
     assert told(value) == text
 
 
-def test_what_concerns_the_whole_object_has_no_field() -> None:
+def test_an_object_level_error_has_no_field() -> None:
     assert explained(DecodeError("nested too deeply"), {}) == "nested too deeply"

@@ -1,4 +1,4 @@
-"""Small text files that the user names."""
+"""Reading small text files."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from pathlib import Path
 
 
-def test_a_byte_order_mark_is_no_part_of_the_text(tmp_path: Path) -> None:
+def test_strips_the_byte_order_mark(tmp_path: Path) -> None:
     (tmp_path / "a").write_bytes(b"\xef\xbb\xbfkind: x\n")
     assert read_text(str(tmp_path / "a")) == "kind: x\n"
 
@@ -28,7 +28,7 @@ def test_directory(tmp_path: Path) -> None:
         read_text(str(tmp_path))
 
 
-def test_bytes_that_are_no_text(tmp_path: Path) -> None:
+def test_rejects_invalid_utf8(tmp_path: Path) -> None:
     (tmp_path / "a").write_bytes(b"ab\xff")
     with pytest.raises(ConfigError, match="not UTF-8 text: invalid start byte at byte 2"):
         read_text(str(tmp_path / "a"))

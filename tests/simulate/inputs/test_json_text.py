@@ -1,4 +1,4 @@
-"""JSON text to values, with the stored objects of a list decoded."""
+"""Parsing JSON input, with the stored objects of a list decoded directly."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def items(value: Any) -> list[Any]:
     return found
 
 
-def test_an_item_as_the_api_server_stores_it_is_an_object() -> None:
+def test_decodes_stored_items_directly() -> None:
     (found,) = items(listed(NODE))
     assert isinstance(found, Node)
     assert found.metadata.name == "n"
@@ -39,33 +39,33 @@ def test_other_items_stay_values(item: Any) -> None:
     assert items(listed(NODE, item))[1] == item
 
 
-def test_the_list_says_what_its_items_are_where_these_do_not() -> None:
+def test_items_default_to_the_lists_kind() -> None:
     unnamed = {"metadata": NODE["metadata"]}
     assert isinstance(items(listed(unnamed, kind="NodeList"))[0], Node)
     assert items(listed(unnamed)) == [unnamed]
     assert items(listed({**unnamed, "kind": "Node"})) == [{**unnamed, "kind": "Node"}]
 
 
-def test_what_an_item_says_of_itself_holds() -> None:
+def test_an_items_own_kind_overrides_the_lists() -> None:
     claimed = {**NODE, "kind": "Pod"}
     assert items(listed(claimed, kind="NodeList")) == [claimed]
     assert items(listed({**NODE, "kind": 5}, kind="NodeList")) == [{**NODE, "kind": 5}]
 
 
 @pytest.mark.parametrize("value", [NODE, [NODE], listed(kind="Node"), {"kind": "List", "items": None}, 5])
-def test_what_is_no_list_is_a_value(value: Any) -> None:
+def test_a_non_list_stays_a_plain_value(value: Any) -> None:
     assert read(value) == [value]
 
 
-def test_values_may_follow_one_another() -> None:
+def test_parses_concatenated_values() -> None:
     assert json_values(json.dumps(NODE).encode() + b'\n{"a": 1}  [2]\n') == [NODE, {"a": 1}, [2]]
 
 
-def test_escapes_that_stand_for_no_character_are_read_as_python_reads_them() -> None:
+def test_parses_lone_surrogate_escapes_like_python() -> None:
     text = json.dumps(listed(NODE, {"a": "\ud800"})).encode()
     assert json_values(text) == [listed(NODE, {"a": "\ud800"})]
 
 
 @pytest.mark.parametrize("text", [b"{a: b}", b"[a, b]", b'{"a": 1', b'{"a": 1} x', b'{"kind": "List", "items": [{]}'])
-def test_what_is_not_json_is_none(text: bytes) -> None:
+def test_returns_none_for_non_json(text: bytes) -> None:
     assert json_values(text) is None

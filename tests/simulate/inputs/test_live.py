@@ -1,4 +1,4 @@
-"""The objects of a live cluster, read once."""
+"""Listing the objects of a live cluster."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ READ = (
 
 @pytest.fixture
 async def server() -> AsyncIterator[FakeApiServer]:
-    """A server that has every resource and no object."""
+    """Yield a fake API server with an empty list for every resource."""
     async with FakeApiServer() as fake:
         for resource in READ:
             fake.on("GET", resource.path(), reply(page()))
@@ -51,7 +51,7 @@ async def server() -> AsyncIterator[FakeApiServer]:
 
 
 def page(*names: str, following: str = "") -> dict[str, Any]:
-    """A part of a list."""
+    """Return one page of a list."""
     return {"metadata": {"continue": following}, "items": [{"metadata": {"name": name}} for name in names]}
 
 
@@ -60,7 +60,7 @@ async def names(server: FakeApiServer) -> list[str]:
     return [f"{type(item).__name__} {item.metadata.name}" for item in objects]
 
 
-async def test_all_kinds_that_scheduling_reads(server: FakeApiServer) -> None:
+async def test_reads_all_kinds_that_scheduling_uses(server: FakeApiServer) -> None:
     for resource in READ:
         server.on("GET", resource.path(), reply(page("x")))
     assert await names(server) == [f"{resource.kind} x" for resource in READ]
@@ -71,21 +71,21 @@ async def test_nothing_is_written(server: FakeApiServer) -> None:
     assert {seen.method for seen in server.requests} == {"GET"}
 
 
-async def test_long_lists_come_in_pages(server: FakeApiServer) -> None:
+async def test_paginates_long_lists(server: FakeApiServer) -> None:
     server.on("GET", kinds.NODES.path(), reply(page("a", following="t 1")), reply(page("b")))
     assert await names(server) == ["Node a", "Node b"]
     queries = [seen.query for seen in server.seen("GET", kinds.NODES.path())]
     assert queries == [{"limit": "500"}, {"limit": "500", "continue": "t 1"}]
 
 
-async def test_a_list_that_expires_half_way_is_taken_anew(server: FakeApiServer) -> None:
+async def test_relists_after_the_continue_token_expires(server: FakeApiServer) -> None:
     pages = (reply(page("a", following="t")), status(410, "Expired", "too old"), reply(page("a", "b")))
     server.on("GET", kinds.NODES.path(), *pages)
     assert await names(server) == ["Node a", "Node b"]
     assert server.seen("GET", kinds.NODES.path())[-1].query == {"limit": "0"}
 
 
-async def test_finished_pods_are_not_asked_for(server: FakeApiServer) -> None:
+async def test_does_not_request_finished_pods(server: FakeApiServer) -> None:
     await names(server)
     (seen,) = server.seen("GET", kinds.PODS.path())
     assert seen.query["fieldSelector"] == "status.phase!=Succeeded,status.phase!=Failed"
@@ -105,7 +105,7 @@ async def test_unserved_device_kinds_are_named_only_if_a_pod_has_claims(server: 
     assert note.startswith("The cluster does not serve resourceclaims in resource.k8s.io/v1")
 
 
-async def test_what_is_refused_is_an_error_that_names_the_cluster(server: FakeApiServer) -> None:
+async def test_a_forbidden_error_names_the_cluster(server: FakeApiServer) -> None:
     server.on("GET", kinds.PODS.path(), status(403, "Forbidden", "pods is forbidden"))
     with pytest.raises(ManifestError) as caught:
         await names(server)
@@ -113,28 +113,28 @@ async def test_what_is_refused_is_an_error_that_names_the_cluster(server: FakeAp
     assert "pods is forbidden" in str(caught.value)
 
 
-async def test_an_object_that_can_not_be_read_is_an_error(server: FakeApiServer) -> None:
+async def test_an_undecodable_object_is_an_error(server: FakeApiServer) -> None:
     broken = {"metadata": {}, "items": [{"metadata": {"name": "p"}, "spec": {"priority": "high"}}]}
     server.on("GET", kinds.PODS.path(), reply(broken))
     with pytest.raises(ManifestError, match=r"spec\.priority"):
         await names(server)
 
 
-async def test_the_kubeconfig_says_which_cluster(server: FakeApiServer, tmp_path: Path) -> None:
+async def test_connects_to_the_kubeconfigs_cluster(server: FakeApiServer, tmp_path: Path) -> None:
     server.on("GET", kinds.NODES.path(), reply(page("a")))
     objects: list[Any] = (await read_cluster(write_kubeconfig(tmp_path / "kubeconfig", server), "")).objects
     assert [item.metadata.name for item in objects] == ["a"]
 
 
-async def test_credentials_that_can_not_be_had(tmp_path: Path) -> None:
+async def test_a_missing_kubeconfig_is_an_error(tmp_path: Path) -> None:
     with pytest.raises(ManifestError, match="nowhere"):
         await read_cluster(str(tmp_path / "nowhere"), "")
 
 
-class TestRights:
-    """Who may do little gets what he may see."""
+class TestPermissions:
+    """A user with limited permissions gets the kinds that they may list."""
 
-    async def test_kinds_that_may_not_be_listed_are_left_out_with_a_note(self, server: FakeApiServer) -> None:
+    async def test_skips_forbidden_kinds_with_a_note(self, server: FakeApiServer) -> None:
         refusal = status(403, "Forbidden", "forbidden")
         for resource in READ:
             server.on("GET", resource.path(), refusal)
@@ -148,7 +148,7 @@ class TestRights:
             "preemption ignores disruption budgets." in live.notes
         )
 
-    async def test_nodes_and_pods_are_needed_and_the_missing_rights_are_named(self, server: FakeApiServer) -> None:
+    async def test_forbidden_nodes_or_pods_name_the_missing_permissions(self, server: FakeApiServer) -> None:
         for resource in (kinds.NODES, kinds.PODS):
             server.on("GET", resource.path(), status(403, "Forbidden", f'User "eve" cannot list {resource.plural}'))
         with pytest.raises(ManifestError) as caught:
@@ -158,13 +158,13 @@ class TestRights:
         assert 'apiGroups: [""], resources: ["pods"], verbs: ["list"]' in pods
         assert 'User "eve" cannot list pods' in pods
 
-    async def test_other_refusals_are_errors(self, server: FakeApiServer) -> None:
+    async def test_other_api_errors_are_raised(self, server: FakeApiServer) -> None:
         server.on("GET", kinds.SERVICES.path(), status(404, "NotFound", "no such thing"))
         with pytest.raises(ManifestError, match="services: no such thing"):
             await read_all(server.connection)
 
 
-async def test_how_far_it_is(server: FakeApiServer) -> None:
+async def test_reports_progress(server: FakeApiServer) -> None:
     first = page("a", "b", following="t")
     first["metadata"]["remainingItemCount"] = 1
     server.on("GET", kinds.NODES.path(), reply(first), reply(page("c")))

@@ -1,4 +1,4 @@
-"""Objects from files: what is read, and how what can't be read is told."""
+"""Reading objects from files, and the errors for invalid input."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ CONFIG = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeScheduler
 
 
 def read(directory: Path, text: str, name: str = "in.yaml") -> Manifests:
-    """What is read from a file with this text."""
+    """Write the text to a file and read it as manifests."""
     path = directory / name
     path.write_text(text)
     return read_manifests([str(path)])
@@ -40,7 +40,7 @@ class TestFormats:
     def test_json(self, tmp_path: Path) -> None:
         assert names(read(tmp_path, json.dumps(NODE))) == ["Node n1"]
 
-    def test_json_values_one_after_another(self, tmp_path: Path) -> None:
+    def test_concatenated_json_values(self, tmp_path: Path) -> None:
         assert names(read(tmp_path, f"{json.dumps(NODE)}\n{json.dumps(POD)} ")) == ["Node n1", "Pod p"]
 
     def test_json_array(self, tmp_path: Path) -> None:
@@ -59,11 +59,11 @@ class TestFormats:
 
 
 class TestLists:
-    def test_list_of_anything(self, tmp_path: Path) -> None:
+    def test_list_of_mixed_kinds(self, tmp_path: Path) -> None:
         text = json.dumps({"apiVersion": "v1", "kind": "List", "items": [NODE, POD]})
         assert names(read(tmp_path, text)) == ["Node n1", "Pod p"]
 
-    def test_items_of_a_list_of_one_kind_need_not_say_what_they_are(self, tmp_path: Path) -> None:
+    def test_typed_list_items_may_omit_their_kind(self, tmp_path: Path) -> None:
         text = json.dumps({"apiVersion": "v1", "kind": "PodList", "items": [{"metadata": {"name": "p"}}]})
         assert names(read(tmp_path, text)) == ["Pod p"]
 
@@ -74,7 +74,7 @@ class TestLists:
 
 
 class TestSources:
-    def test_directory_without_what_lies_below(self, tmp_path: Path) -> None:
+    def test_skips_subdirectories(self, tmp_path: Path) -> None:
         (tmp_path / "b.json").write_text(json.dumps(POD))
         (tmp_path / "a.yml").write_text(json.dumps(NODE))
         (tmp_path / "notes.txt").write_text("not a manifest: [")
@@ -86,14 +86,14 @@ class TestSources:
         monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BytesIO(json.dumps(NODE).encode())))
         assert names(read_manifests(["-"])) == ["Node n1"]
 
-    def test_order_is_that_of_the_paths(self, tmp_path: Path) -> None:
+    def test_keeps_the_order_of_the_paths(self, tmp_path: Path) -> None:
         (tmp_path / "a.yaml").write_text(json.dumps(NODE))
         (tmp_path / "b.yaml").write_text(json.dumps(POD))
         assert names(read_manifests([str(tmp_path / "b.yaml"), str(tmp_path / "a.yaml")])) == ["Pod p", "Node n1"]
 
 
 class TestKinds:
-    def test_a_configuration_is_set_apart(self, tmp_path: Path) -> None:
+    def test_separates_the_configuration_from_the_objects(self, tmp_path: Path) -> None:
         found = read(tmp_path, f"{json.dumps(CONFIG)}\n---\n{json.dumps(NODE)}")
         assert found.config == (f"{tmp_path}/in.yaml, document 1 (line 1)", CONFIG)
         assert names(found) == ["Node n1"]
@@ -103,13 +103,13 @@ class TestKinds:
         found = read(tmp_path, json.dumps([secret, secret, NODE]))
         assert dict(found.skipped) == {"Secret": 2}
 
-    def test_the_defaults_of_an_api_server_are_there(self, tmp_path: Path) -> None:
+    def test_applies_api_server_defaults(self, tmp_path: Path) -> None:
         found = read(tmp_path, json.dumps([NODE, POD]))
         node, pod = found.objects
         assert node.status.allocatable == {"cpu": "4"}  # type: ignore[attr-defined]
         assert pod.spec.scheduler_name == "default-scheduler"  # type: ignore[attr-defined]
 
-    def test_where_an_object_was_read(self, tmp_path: Path) -> None:
+    def test_records_where_an_object_was_read(self, tmp_path: Path) -> None:
         found = read(tmp_path, json.dumps([POD]))
         (pod,) = found.objects
         assert found.place_of(pod) == f"{tmp_path}/in.yaml, item 0"
@@ -138,7 +138,7 @@ class TestErrors:
             ("{apiVersion: v1, kind: List, items: [1]}", "items[0]: not a Kubernetes object but a number"),
         ],
     )
-    def test_what_is_no_object(self, tmp_path: Path, text: str, message: str) -> None:
+    def test_rejects_a_non_object(self, tmp_path: Path, text: str, message: str) -> None:
         with pytest.raises(ManifestError) as caught:
             read(tmp_path, text)
         assert message in str(caught.value)
@@ -161,12 +161,12 @@ class TestErrors:
             ),
         ],
     )
-    def test_a_wrong_field_is_named(self, tmp_path: Path, fields: str, message: str) -> None:
+    def test_error_names_the_invalid_field(self, tmp_path: Path, fields: str, message: str) -> None:
         with pytest.raises(ManifestError) as caught:
             read(tmp_path, f"apiVersion: v1\nkind: Pod\nmetadata: {{name: web}}\n{fields}\n")
         assert f"{tmp_path}/in.yaml, document 1 (line 1): {message}" in str(caught.value)
 
-    def test_an_object_may_be_there_once_only(self, tmp_path: Path) -> None:
+    def test_rejects_a_duplicate_object(self, tmp_path: Path) -> None:
         second = {**POD, "metadata": {"name": "p", "namespace": "default"}}
         with pytest.raises(ManifestError, match=r"item 1: Pod default/p is defined twice; it is also in .*item 0$"):
             read(tmp_path, json.dumps([POD, second]))
@@ -183,7 +183,7 @@ class TestErrors:
         with pytest.raises(ManifestError, match=r"no \.yaml, \.yml, \.json files in this directory"):
             read_manifests([str(tmp_path)])
 
-    def test_bytes_that_are_no_text(self, tmp_path: Path) -> None:
+    def test_rejects_invalid_utf8(self, tmp_path: Path) -> None:
         (tmp_path / "in.yaml").write_bytes(b"a: \xff")
         with pytest.raises(ManifestError, match=r"in\.yaml: not UTF-8 text: invalid start byte at byte 3"):
             read_manifests([str(tmp_path / "in.yaml")])

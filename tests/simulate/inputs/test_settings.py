@@ -1,4 +1,4 @@
-"""Single fields of a configuration set by their paths."""
+"""Setting configuration fields by path."""
 
 from __future__ import annotations
 
@@ -41,24 +41,24 @@ def change(config: dict[str, Any], *texts: str) -> dict[str, Any]:
         ),
     ],
 )
-def test_what_is_missing_is_made(text: str, result: dict[str, Any]) -> None:
+def test_creates_missing_parents(text: str, result: dict[str, Any]) -> None:
     assert change({}, text) == result
 
 
 @pytest.mark.parametrize("path", ["profiles[1]", "profiles[b]"])
-def test_items_by_number_or_name(path: str) -> None:
+def test_selects_list_items_by_index_or_name(path: str) -> None:
     changed = change(CONFIG, f"{path}.plugins.score.enabled[X].weight=2")
     assert changed["profiles"][1]["plugins"]["score"]["enabled"] == [{"name": "X", "weight": 2}]
     assert changed["profiles"][0] == CONFIG["profiles"][0]
 
 
-def test_the_configuration_itself_stays_as_it_is() -> None:
+def test_does_not_modify_the_original() -> None:
     before = {"profiles": [{"schedulerName": "a"}]}
     change(before, "profiles[0].schedulerName=b")
     assert before == {"profiles": [{"schedulerName": "a"}]}
 
 
-def test_a_later_one_holds() -> None:
+def test_the_last_setting_wins() -> None:
     assert change({}, "a=1", "a=2") == {"a": 2}
 
 
@@ -75,6 +75,6 @@ def test_a_later_one_holds() -> None:
         ("profiles[7].x=1", r"profiles has 2 items; the next is \[2\]"),
     ],
 )
-def test_what_can_not_be_set(text: str, problem: str) -> None:
+def test_rejects_invalid_settings(text: str, problem: str) -> None:
     with pytest.raises(ChangeError, match=problem):
         change(CONFIG, text)

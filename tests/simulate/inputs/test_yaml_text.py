@@ -1,4 +1,4 @@
-"""YAML means what it means to kubectl."""
+"""YAML is parsed as kubectl parses it."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from scheduler.simulate.inputs.yaml_text import YamlError, documents
 
 
 def value(text: str) -> object:
-    """The value of a text with one document."""
+    """Return the value of a text with one document."""
     ((_, found),) = documents(text)
     return found
 
@@ -61,28 +61,28 @@ class TestPlainScalars:
     @pytest.mark.parametrize(
         "text", ["22:22", "2026-01-01", "2026-01-01T00:00:00Z", "1Gi", "100m", "yES", "1.2.3", "0xZ", "--", "0_b1x"]
     )
-    def test_everything_else_is_text(self, text: str) -> None:
+    def test_other_scalars_are_strings(self, text: str) -> None:
         assert value(f"- {text}") == [text]
 
     @pytest.mark.parametrize("text", ['"yes"', "'yes'", "!!str yes", "|-\n  yes"])
-    def test_what_is_quoted_or_tagged_is_text(self, text: str) -> None:
+    def test_quoted_or_tagged_scalars_are_strings(self, text: str) -> None:
         assert value(f"a: {text}") == {"a": "yes"}
 
     @pytest.mark.parametrize("text", [".inf", "-.inf", ".nan"])
-    def test_numbers_that_json_lacks_are_refused(self, text: str) -> None:
+    def test_rejects_non_finite_numbers(self, text: str) -> None:
         with pytest.raises(YamlError, match="not a valid JSON number") as caught:
             value(f"a:\n  b: {text}")
         assert (caught.value.line, caught.value.column) == (2, 6)
 
 
 class TestMappings:
-    def test_keys_become_texts(self) -> None:
+    def test_keys_become_strings(self) -> None:
         assert value("{1: a, on: b, 1.5: c, x: d}") == {"1": "a", "true": "b", "1.5": "c", "x": "d"}
 
-    def test_the_last_of_equal_keys_counts(self) -> None:
+    def test_the_last_duplicate_key_wins(self) -> None:
         assert value("a: 1\na: 2") == {"a": 2}
 
-    def test_merge_keys_give_what_is_not_there(self) -> None:
+    def test_merge_keys_fill_in_missing_keys(self) -> None:
         text = "base: &base {a: 1, b: 1}\nmore: &more {b: 2, c: 2}\nit: {<<: [*base, *more], a: 0}"
         found = value(text)
         assert isinstance(found, dict)
@@ -98,13 +98,13 @@ class TestMappings:
             ("a: &a [*a]", "its value contains itself"),
         ],
     )
-    def test_what_json_can_not_hold_is_refused(self, text: str, message: str) -> None:
+    def test_rejects_mappings_without_a_json_equivalent(self, text: str, message: str) -> None:
         with pytest.raises(YamlError, match=message):
             value(text)
 
 
 class TestDocuments:
-    def test_each_tells_where_it_begins(self) -> None:
+    def test_yields_each_documents_first_line(self) -> None:
         assert list(documents("# first\na: 1\n---\nb: 2\n---\n# nothing\n---\nc: 3\n")) == [
             (2, {"a": 1}),
             (4, {"b": 2}),
@@ -112,21 +112,21 @@ class TestDocuments:
             (8, {"c": 3}),
         ]
 
-    def test_anchors_end_with_their_document(self) -> None:
+    def test_anchors_are_scoped_to_their_document(self) -> None:
         with pytest.raises(YamlError, match="is undefined"):
             list(documents("a: &x 1\n---\nb: *x\n"))
 
-    def test_nothing_is_no_document(self) -> None:
+    def test_comments_alone_yield_no_document(self) -> None:
         assert list(documents("# only a comment\n")) == []
 
 
-class TestHostileTexts:
-    def test_what_is_not_yaml_is_refused_with_its_place(self) -> None:
+class TestHostileInput:
+    def test_a_syntax_error_has_its_line(self) -> None:
         with pytest.raises(YamlError) as caught:
             value("a: 1\nb: [1, 2\nc: 3\n")
         assert caught.value.line == 3
 
-    def test_nested_aliases_do_not_fill_the_memory(self) -> None:
+    def test_limits_alias_expansion(self) -> None:
         lines = ["a0: &a0 [x, x, x, x, x, x, x, x, x, x]"]
         lines += [f"a{n}: &a{n} [{', '.join([f'*a{n - 1}'] * 10)}]" for n in range(1, 9)]
         with pytest.raises(YamlError, match="aliases expand to too much data"):
@@ -137,6 +137,6 @@ class TestHostileTexts:
         with pytest.raises(YamlError, match=r"nested too deeply|maximum nesting depth"):
             value("[" * depth + "]" * depth)
 
-    def test_control_characters_are_refused(self) -> None:
+    def test_rejects_control_characters(self) -> None:
         with pytest.raises(YamlError, match=r"control characters are not allowed|special characters"):
             value("a: \x01")

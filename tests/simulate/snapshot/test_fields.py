@@ -1,6 +1,6 @@
-"""What becomes of each text of an anonymous snapshot, where that does not depend on what the text is.
+"""The static per-field rules of anonymization.
 
-That no field is forgotten is held by the tests of trimming.
+The trimming tests check that every field has a rule.
 """
 
 from __future__ import annotations
@@ -16,25 +16,25 @@ SECRET = "acme-payments"
 
 
 def written(field: str) -> object:
-    """What a text in a field is written as."""
+    """Return the anonymized value of a string in this field."""
     collected = Collected()
     Renames(collected).table()[field](None, SECRET)
     return Renames(collected.pseudonyms()).table()[field](None, SECRET)
 
 
 @pytest.mark.parametrize("field", sorted(SIMPLE))
-def test_the_name_of_something_is_not_written(field: str) -> None:
+def test_real_names_are_not_written(field: str) -> None:
     assert "acme" not in str(written(field))
     assert "payments" not in str(written(field))
 
 
 @pytest.mark.parametrize("field", sorted(SIMPLE))
-def test_no_name_is_no_name(field: str) -> None:
+def test_an_empty_name_stays_empty(field: str) -> None:
     assert Renames(Collected()).table()[field](None, "") == ""
 
 
-def test_things_of_one_kind_are_called_alike_in_all_fields() -> None:
-    """A pod's claim, say, goes by one name in the pod, in the claim and in the volume that is bound to it."""
+def test_a_name_has_the_same_pseudonym_in_all_fields() -> None:
+    """For example, a claim has the same pseudonym in its pod, in itself and in its bound volume."""
     nodes = ["PodSpec.node_name", "PodStatus.nominated_node_name", "VolumeAttachmentSpec.node_name"]
     classes = [
         "PersistentVolumeClaimSpec.storage_class_name",
@@ -46,8 +46,8 @@ def test_things_of_one_kind_are_called_alike_in_all_fields() -> None:
         assert {written(field) for field in fields} == {name}
 
 
-def test_what_other_objects_are_named_by_is_what_refers_to_them() -> None:
-    """The kinds of names are those of metadata.name, so that references still lead somewhere."""
+def test_references_match_the_pseudonyms_of_their_objects() -> None:
+    """References use the same kinds of names as metadata.name, so that they still resolve."""
     for field, kind in (
         ("PodSpec.node_name", "Node"),
         ("ObjectMeta.namespace", "Namespace"),
@@ -64,13 +64,13 @@ def test_what_other_objects_are_named_by_is_what_refers_to_them() -> None:
         assert known.table()[field](None, SECRET) == known.table()["ObjectMeta.name"](None, SECRET)
 
 
-def test_what_stays_is_words_that_mean_the_same_everywhere() -> None:
-    """Kinds, operators, phases, amounts, times and drivers; nothing that users name."""
+def test_kept_fields_hold_no_cluster_specific_names() -> None:
+    """Only kinds, operators, phases, amounts, times and drivers are kept, and no name that users choose."""
     named = [field for field in KEPT if field.rpartition(".")[2] in ("name", "namespace", "uid", "node_name")]
     assert named == ["CSINodeDriver.name"]
 
 
-def test_the_three_ways_exclude_each_other() -> None:
+def test_kept_renamed_and_omitted_fields_are_disjoint() -> None:
     assert not KEPT & SIMPLE.keys()
     assert not KEPT & LEFT_OUT
     assert not SIMPLE.keys() & LEFT_OUT

@@ -1,4 +1,4 @@
-"""Which fields hold names, and of what."""
+"""The anonymization rules for fields that hold names."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from tests.simulate.whatif.worlds import read
 
 
 def renamed(*items: Any) -> list[Any]:
-    """The objects (builders, or what is in a file) as JSON values with pseudonyms."""
+    """Return the objects, given as builders or manifests, as anonymized JSON values."""
     built = [read(item) if isinstance(item, dict) else item.build() for item in items]
     collected = Collected()
     found = []
@@ -53,11 +53,11 @@ class TestLabels:
         (found,) = renamed(pod("p").label({key: value}))
         assert found["metadata"]["labels"] == written
 
-    def test_a_host_name_is_that_of_its_node(self) -> None:
+    def test_hostname_label_matches_the_node_name(self) -> None:
         (found,) = renamed(node("n1"))
         assert found["metadata"]["labels"]["kubernetes.io/hostname"] == found["metadata"]["name"] == "node-1"
 
-    def test_zones_of_a_volume_are_those_of_the_nodes(self) -> None:
+    def test_volume_zones_match_node_zones(self) -> None:
         key = "topology.kubernetes.io/zone"
         first, second, volume = renamed(
             node("n1").zone("a"),
@@ -84,12 +84,12 @@ class TestLabels:
         ]
         assert one["matchFields"] == [{"key": "metadata.name", "operator": "In", "values": ["node-1"]}]
 
-    def test_numbers_that_are_compared_stay_and_others_do_not(self) -> None:
+    def test_keeps_only_compared_numbers(self) -> None:
         more = pod("p").requires_node(term(expression("generation", "Gt", "3")))
         written, _ = renamed(node("n").label(generation="7", rack="7"), more)
         assert sorted(written["metadata"]["labels"].values()) == ["7", "node-1", "value-2"]
 
-    def test_numbers_that_taints_are_compared_by_stay(self) -> None:
+    def test_keeps_compared_taint_values(self) -> None:
         written, found = renamed(node("n").taint("sla", "950"), pod("p").tolerates("sla", operator="Gt", value="900"))
         assert written["spec"]["taints"][0]["value"] == "950"
         assert found["spec"]["tolerations"][0]["value"] == "900"
@@ -99,27 +99,27 @@ class TestPods:
     def owned(self, name: str, owner: str) -> PodBuilder:
         return pod(name).owned_by("StatefulSet", owner)
 
-    def test_a_stateful_sets_pods_keep_their_numbers_and_claims(self) -> None:
+    def test_stateful_set_pods_keep_their_ordinals_and_claims(self) -> None:
         claims = {"persistentVolumeClaim": {"claimName": "data-db-1"}}
         (found,) = renamed(self.owned("db-1", "db").volume("data", **claims))
         assert found["metadata"]["name"] == "statefulset-1-1"
         assert found["spec"]["volumes"][0]["persistentVolumeClaim"]["claimName"] == "claimtemplate-1-statefulset-1-1"
 
-    def test_claims_of_generic_ephemeral_volumes_keep_to_their_pods(self) -> None:
+    def test_ephemeral_claim_names_follow_their_pods(self) -> None:
         claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "web-tmp"}, "spec": {}}
         found, written = renamed(pod("web").volume("tmp", ephemeral={"volumeClaimTemplate": {"spec": {}}}), claim)
         assert written["metadata"]["name"] == f"{found['metadata']['name']}-{found['spec']['volumes'][0]['name']}"
 
-    def test_images_are_the_same_with_and_without_the_tag_that_is_meant(self) -> None:
+    def test_an_implicit_latest_tag_gives_the_same_pseudonym(self) -> None:
         first, second = renamed(pod("a").image("app"), pod("b").image("app:latest"))
         assert first["spec"]["containers"][0]["image"] == second["spec"]["containers"][0]["image"] == "image-1:1"
 
-    def test_addresses_that_mean_all_of_them_stay(self) -> None:
+    def test_keeps_wildcard_addresses(self) -> None:
         (found,) = renamed(pod("a").host_port(80).host_port(81, address="0.0.0.0").host_port(82, address="10.1.2.3"))
         ports = [c["ports"][0] for c in found["spec"]["containers"] if "ports" in c]
         assert [port.get("hostIP") for port in ports] == [None, "0.0.0.0", "address-1"]
 
-    def test_priority_classes_of_the_system_stay(self) -> None:
+    def test_keeps_system_priority_classes(self) -> None:
         first, second = renamed(
             pod("a").set("spec.priorityClassName", "system-node-critical"),
             pod("b").set("spec.priorityClassName", "gold"),
@@ -143,7 +143,7 @@ class TestVolumes:
         (found,) = renamed(volume_of(**spec))
         assert found["spec"]["csi"] == {"driver": "d", "volumeHandle": handle}
 
-    def test_a_volume_is_the_same_in_tree_and_out(self) -> None:
+    def test_in_tree_and_csi_volume_ids_share_a_pseudonym(self) -> None:
         first, second = renamed(
             volume_of(awsElasticBlockStore={"volumeID": "aws://us-east-1a/vol-0abc"}),
             volume_of(csi={"driver": "ebs.csi.aws.com", "volumeHandle": "vol-0abc"}),
@@ -152,7 +152,7 @@ class TestVolumes:
         assert before == "aws://region-1-zonepart1"
         assert last == second["spec"]["csi"]["volumeHandle"] == "vol-1"
 
-    def test_the_name_of_a_csi_node_is_its_nodes_and_drivers_keep_theirs(self) -> None:
+    def test_csi_node_follows_its_node_and_keeps_driver_names(self) -> None:
         csi = {
             "apiVersion": "storage.k8s.io/v1",
             "kind": "CSINode",
@@ -163,7 +163,7 @@ class TestVolumes:
         assert found["metadata"]["name"] == "node-1"
         assert found["spec"]["drivers"] == [{"name": "d.example.com", "topologyKeys": ["key-1"]}]
 
-    def test_the_node_that_was_selected_for_a_claim(self) -> None:
+    def test_renames_a_claims_selected_node(self) -> None:
         annotations = {"volume.kubernetes.io/selected-node": "n1", "example.com/other": "n1"}
         claim = {
             "apiVersion": "v1",

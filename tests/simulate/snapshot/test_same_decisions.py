@@ -1,4 +1,4 @@
-"""An anonymous snapshot leads to the decisions that the cluster itself leads to, under other names."""
+"""An anonymized snapshot gives the same decisions as its source, under pseudonyms."""
 
 from __future__ import annotations
 
@@ -32,10 +32,10 @@ HOST = "kubernetes.io/hostname"
 GATES, _ = supported_gates([])
 REGISTRY = all_plugins()
 
-# Names in an order that is neither theirs nor that of their numbers.
+# The names sort in neither creation order nor numeric order.
 nodes_named = st.permutations(["zeta", "n10", "n9", "alpha", "Mid-1"])
 zones = st.sampled_from(["eu-west1-b", "eu-west1-c", "us-a", "z"])
-values = st.sampled_from(["b", "a", "10", "9", "0", "x9"])  # no "-3": it is no value of a label
+values = st.sampled_from(["b", "a", "10", "9", "0", "x9"])  # "-3" is not a valid label value
 keys = st.sampled_from(["team", "example.com/rack", "node.kubernetes.io/instance-type", "generation"])
 labels = st.dictionaries(keys, values, max_size=3)
 apps = st.sampled_from(["web", "db"])
@@ -120,7 +120,7 @@ def clusters(draw: st.DrawFn) -> list[Model]:
 
 
 def _volumes(host: str, zone: str) -> Iterable[Model]:
-    """A volume that lies on a node and one in a zone, each with a claim that waits for it in both namespaces."""
+    """Yield a node-local volume and a zonal volume, each with a pending claim in both namespaces."""
     late = {"kind": "StorageClass", "apiVersion": "storage.k8s.io/v1", "provisioner": "kubernetes.io/no-provisioner"}
     yield read({**late, "metadata": {"name": "late"}, "volumeBindingMode": "WaitForFirstConsumer"})
     for name, key, value in (("local", HOST, host), ("zonal", ZONE, zone)):
@@ -161,7 +161,7 @@ def pod_key(key: str, names: Pseudonyms | None) -> str:
 
 
 def shown(decisions: Iterable[PodDecision], names: Pseudonyms | None = None) -> list[Any]:
-    """All of the decisions but their words, with names as `names` gives them."""
+    """Return the decisions without their messages, renamed by `names`."""
 
     def named(place: str | None) -> str | None:
         return names.name(NODE, place) if names is not None and place else place
@@ -186,7 +186,7 @@ def shown(decisions: Iterable[PodDecision], names: Pseudonyms | None = None) -> 
 
 @settings(max_examples=15, deadline=None)
 @given(clusters())
-def test_every_verdict_and_every_score(objects: list[Model]) -> None:
+def test_anonymized_snapshot_gives_the_same_verdicts_and_scores(objects: list[Model]) -> None:
     out = io.BytesIO()
     _, names = write_snapshot(out, objects, taken="", anonymize=True)
     out.seek(0)
@@ -196,7 +196,7 @@ def test_every_verdict_and_every_score(objects: list[Model]) -> None:
 
 @settings(max_examples=5, deadline=None)
 @given(clusters())
-def test_and_words_where_names_are_real(objects: list[Model]) -> None:
+def test_plain_snapshot_gives_identical_decisions(objects: list[Model]) -> None:
     out = io.BytesIO()
     write_snapshot(out, objects, taken="")
     out.seek(0)

@@ -1,4 +1,4 @@
-"""Objects with nothing in them but what scheduling reads."""
+"""Trimming objects to the fields that scheduling reads."""
 
 from __future__ import annotations
 
@@ -54,13 +54,13 @@ POD = {
 }
 
 
-def test_nothing_that_scheduling_does_not_read_is_written() -> None:
+def test_omits_fields_that_scheduling_does_not_read() -> None:
     written = msgspec.json.encode(Trimmer().value(read(POD)))
     assert b"hunter2" not in written
     assert b"registry.example/web:1" in written
 
 
-def test_parameters_of_storage_classes_are_left_out() -> None:
+def test_omits_storage_class_parameters() -> None:
     storage_class = {
         "apiVersion": "storage.k8s.io/v1",
         "kind": "StorageClass",
@@ -79,18 +79,18 @@ def test_parameters_of_storage_classes_are_left_out() -> None:
         pod("b").volume("v", persistentVolumeClaim={"claimName": "c"}).gate("g").on("n").priority(0).build(),
     ],
 )
-def test_what_is_written_reads_back_as_it_was(item: Node | Pod) -> None:
+def test_trimmed_objects_round_trip(item: Node | Pod) -> None:
     value = msgspec.json.decode(msgspec.json.encode(Trimmer().value(item)))
     assert decode_as(type(item), value) == item
 
 
-def test_a_pointer_to_nothing_is_not_the_same_as_no_pointer() -> None:
+def test_keeps_an_optional_field_that_is_zero() -> None:
     value = Trimmer().value(pod("a").spreads("zone", minDomains=0).build())
     assert value["spec"]["topologySpreadConstraints"][0]["minDomains"] == 0
 
 
 def text_fields() -> list[str]:
-    """All fields of the kinds in an anonymized snapshot that may hold a text."""
+    """Return all string fields of the kinds in an anonymized snapshot."""
     found: list[str] = []
     seen: set[type] = set()
 
@@ -120,12 +120,12 @@ def text_fields() -> list[str]:
 
 
 @pytest.mark.parametrize("field", text_fields())
-def test_each_text_is_kept_renamed_or_left_out_and_only_one_of_these(field: str) -> None:
+def test_each_string_field_has_exactly_one_rule(field: str) -> None:
     renamed: dict[str, Any] = dict(Renames(Collected()).table())
     assert [field in KEPT, field in renamed, field in LEFT_OUT].count(True) == 1
 
 
-def test_no_rule_is_about_a_field_that_there_is_not() -> None:
+def test_every_rule_names_an_existing_field() -> None:
     names = {f"{cls.__name__}.{field.name}" for cls in _structs() for field in struct_fields(cls)}
     assert (KEPT | LEFT_OUT | set(Renames(Collected()).table())) - names == set()
 

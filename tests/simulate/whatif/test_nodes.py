@@ -1,4 +1,4 @@
-"""Nodes that come, go, or take no more pods."""
+"""What-if changes to nodes."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ WAITING = pod("waiting")
 
 
 class TestAddNodes:
-    def test_they_are_like_the_one_that_is_named(self) -> None:
+    def test_copies_the_named_node(self) -> None:
         changed = world(node("n1").capacity(cpu="4").label(pool="a").zone("z1").taint("dedicated", "gpu"))
         assert AddNodes(2, "n1").apply(changed) == "added 2 nodes like n1"
         assert [name for _, name in changed.nodes] == ["n1", "n1-new-1", "n1-new-2"]
@@ -27,7 +27,7 @@ class TestAddNodes:
         assert made.spec.taints == like.spec.taints
         assert made.metadata.uid != like.metadata.uid
 
-    def test_labels_that_repeat_the_name_repeat_the_new_one(self) -> None:
+    def test_replaces_the_node_name_in_labels(self) -> None:
         changed = world(node("n1").label({"kubernetes.io/hostname": "host-1", "example.com/name": "n1", "pool": "a"}))
         AddNodes(1, "n1").apply(changed)
         assert changed.nodes["", "n1-new-1"].metadata.labels == {
@@ -36,7 +36,7 @@ class TestAddNodes:
             "pool": "a",
         }
 
-    def test_the_state_of_the_node_is_not_theirs(self) -> None:
+    def test_does_not_copy_the_nodes_current_state(self) -> None:
         busy = node("n1").unschedulable().taint("node.kubernetes.io/not-ready").image("app:1", size=9)
         changed = world(busy.condition("Ready", "False"))
         AddNodes(1, "n1").apply(changed)
@@ -44,7 +44,7 @@ class TestAddNodes:
         assert (made.spec.unschedulable, made.spec.taints) == (False, ())
         assert (made.status.images, made.status.conditions) == ((), ())
 
-    def test_daemon_and_static_pods_run_on_them_and_others_do_not(self) -> None:
+    def test_copies_only_daemon_and_static_pods(self) -> None:
         changed = world(node("n1"), WEB, AGENT, STATIC)
         assert AddNodes(1, "n1").apply(changed) == "added 1 node like n1 with 2 daemon or static pods each"
         assert nodes_of(changed) == {
@@ -55,12 +55,12 @@ class TestAddNodes:
             "static-1": "n1-new-1",
         }
 
-    def test_volume_limits_are_theirs(self) -> None:
+    def test_copies_the_csi_node(self) -> None:
         changed = world(node("n1"), CSINode(metadata=ObjectMeta(name="n1")))
         AddNodes(1, "n1").apply(changed)
         assert ("", "n1-new-1") in changed.of(CSINode)
 
-    def test_names_that_are_taken_are_left_out(self) -> None:
+    def test_skips_taken_names(self) -> None:
         changed = world(node("n1"), node("n1-new-1"))
         AddNodes(1, "n1").apply(changed)
         assert ("", "n1-new-2") in changed.nodes
@@ -73,13 +73,13 @@ class TestAddNodes:
             (AddNodes(1, "m1"), "there is no node 'm1'; known names: n1, n2"),
         ],
     )
-    def test_what_can_not_be_done_is_said(self, change: AddNodes, problem: str) -> None:
+    def test_rejects_an_invalid_count_or_node(self, change: AddNodes, problem: str) -> None:
         with pytest.raises(ChangeError, match=problem):
             change.apply(world(node("n1"), node("n2")))
 
 
 class TestCordon:
-    def test_as_kubectl_and_the_node_controller_do(self) -> None:
+    def test_sets_unschedulable_and_the_taint(self) -> None:
         changed = world(node("n1"), node("n2"))
         assert Cordon("n1").apply(changed) == "cordoned n1"
         spec = changed.nodes["", "n1"].spec
@@ -87,33 +87,33 @@ class TestCordon:
         assert [(t.key, t.effect) for t in spec.taints] == [("node.kubernetes.io/unschedulable", "NoSchedule")]
         assert not changed.nodes["", "n2"].spec.unschedulable
 
-    def test_twice_is_as_once(self) -> None:
+    def test_is_idempotent(self) -> None:
         changed = world(node("n1"))
         Cordon("n1").apply(changed)
         once = changed.nodes["", "n1"]
         Cordon("n1").apply(changed)
         assert changed.nodes["", "n1"] == once
 
-    def test_uncordon_takes_it_back(self) -> None:
+    def test_uncordon_restores_the_node(self) -> None:
         before = node("n1").taint("dedicated").build()
         changed = world(before)
         Cordon("n1").apply(changed)
         assert Uncordon("n1").apply(changed) == "uncordoned n1"
         assert changed.nodes["", "n1"] == before
 
-    def test_many_nodes_are_counted(self) -> None:
+    def test_describes_many_nodes_by_count(self) -> None:
         changed = world(*(node(f"n{i}") for i in range(5)))
         assert Cordon("n*").apply(changed) == "cordoned 5 nodes"
 
 
 class TestDrain:
-    def test_pods_are_pending_again_behind_those_that_wait_already(self) -> None:
+    def test_evicted_pods_queue_behind_pending_ones(self) -> None:
         changed = world(node("n1"), WEB, WAITING)
         assert Drain("n1").apply(changed) == "drained n1: 1 pod to reschedule"
         assert list(nodes_of(changed).items()) == [("waiting", ""), ("web", "")]
         assert changed.nodes["", "n1"].spec.unschedulable
 
-    def test_they_have_no_history(self) -> None:
+    def test_resets_the_status_of_evicted_pods(self) -> None:
         running = WEB.set("status.phase", "Running").condition("Ready", "True").nominated("n1")
         changed = world(node("n1"), running.set("status.startTime", "2026-01-01T00:00:00Z"))
         Drain("n1").apply(changed)
@@ -126,25 +126,25 @@ class TestDrain:
         assert Drain("n1").apply(changed) == "drained n1: 0 pods to reschedule"
         assert nodes_of(changed) == {"agent": "n1", "static": "n1"}
 
-    def test_pods_that_are_ending_go(self) -> None:
+    def test_deletes_terminating_pods(self) -> None:
         changed = world(node("n1"), WEB.terminating())
         Drain("n1").apply(changed)
         assert nodes_of(changed) == {}
 
-    def test_pods_that_have_ended_stay_as_they_are(self) -> None:
+    def test_leaves_finished_pods_unchanged(self) -> None:
         changed = world(node("n1"), WEB.set("status.phase", "Succeeded"))
         Drain("n1").apply(changed)
         assert nodes_of(changed) == {"web": "n1"}
 
 
 class TestWithoutNode:
-    def test_daemon_and_static_pods_go_with_it_and_others_are_placed_again(self) -> None:
+    def test_deletes_daemon_and_static_pods_and_reschedules_others(self) -> None:
         changed = world(node("n1"), node("n2"), WEB, AGENT, STATIC)
         assert WithoutNode("n1").apply(changed) == "without n1: 1 pod to reschedule"
         assert nodes_of(changed) == {"web": ""}
         assert [name for _, name in changed.nodes] == ["n2"]
 
-    def test_what_hangs_on_it_is_gone(self) -> None:
+    def test_deletes_the_csi_node_and_volume_attachments(self) -> None:
         attachment = VolumeAttachment(metadata=ObjectMeta(name="a"), spec=VolumeAttachmentSpec(node_name="n1"))
         changed = world(node("n1"), CSINode(metadata=ObjectMeta(name="n1")), attachment)
         WithoutNode("n1").apply(changed)
@@ -156,7 +156,7 @@ class TestWithoutNode:
         WithoutNode("n*").apply(changed)
         assert list(nodes_of(changed)) == ["a", "b", "c"]
 
-    def test_a_node_that_is_not_there(self) -> None:
+    def test_an_unknown_node_is_an_error(self) -> None:
         with pytest.raises(ChangeError, match=r"no node's name matches 'spot-\*'; known names: n1$"):
             WithoutNode("spot-*").apply(world(node("n1")))
 
@@ -182,10 +182,10 @@ class TestRemoveTaint:
     def test_nodes_by_label_selector(self) -> None:
         assert self.taints(RemoveTaint("pool=a", "dedicated")) == {"n1": [], "n2": ["NoSchedule"], "n3": []}
 
-    def test_only_the_nodes_that_had_it_are_named(self) -> None:
+    def test_names_only_the_nodes_that_had_the_taint(self) -> None:
         assert RemoveTaint("pool=a", "dedicated").apply(world(*self.NODES)) == "removed the taint dedicated from n1"
 
-    def test_a_taint_that_no_node_has(self) -> None:
+    def test_an_unknown_taint_is_an_error(self) -> None:
         with pytest.raises(
             ChangeError, match=r"none of the 3 nodes matching '\*' has the taint gpu; their taints are dedicated"
         ):
@@ -193,7 +193,7 @@ class TestRemoveTaint:
 
 
 class TestReschedule:
-    def test_all_but_daemon_and_static_pods(self) -> None:
+    def test_reschedules_all_except_daemon_and_static_pods(self) -> None:
         changed = world(node("n1"), WEB, AGENT, STATIC)
         assert Reschedule().apply(changed) == "1 running pod to reschedule"
         assert nodes_of(changed) == {"agent": "n1", "static": "n1", "web": ""}
@@ -208,6 +208,6 @@ class TestReschedule:
         Reschedule(pattern).apply(changed)
         assert [name for name, where in nodes_of(changed).items() if not where] == placed
 
-    def test_nothing_that_matches(self) -> None:
+    def test_a_pattern_without_a_match_is_an_error(self) -> None:
         with pytest.raises(ChangeError, match="no running pod matches 'shop/\\*'"):
             Reschedule("shop").apply(world(node("n1"), WEB))

@@ -1,4 +1,4 @@
-"""Changes as they are written on the command line."""
+"""Parsing what-if changes from the command line."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ if TYPE_CHECKING:
         ),
     ],
 )
-def test_written_well(parse: Callable[[str], object], text: str, change: object) -> None:
+def test_parses_valid_changes(parse: Callable[[str], object], text: str, change: object) -> None:
     assert parse(text) == change
 
 
@@ -54,6 +54,6 @@ def test_written_well(parse: Callable[[str], object], text: str, change: object)
         (parse_remove_taint, "n1:a:Never", "write NODES:KEY"),
     ],
 )
-def test_written_badly(parse: Callable[[str], object], text: str, problem: str) -> None:
+def test_rejects_invalid_changes(parse: Callable[[str], object], text: str, problem: str) -> None:
     with pytest.raises(ChangeError, match=problem):
         parse(text)

@@ -1,4 +1,4 @@
-"""Workloads scaled, and pods for workloads that have none yet."""
+"""Scaling workloads, and creating their missing pods."""
 
 from __future__ import annotations
 
@@ -34,8 +34,8 @@ def workload(kind: str, name: str = "web", **spec: Any) -> Workload:
     return made
 
 
-class TestMore:
-    def test_they_are_like_the_newest_one(self) -> None:
+class TestScaleUp:
+    def test_new_pods_copy_the_newest_pod(self) -> None:
         old = web("web-5d-a").cpu("1").set("metadata.creationTimestamp", "2026-01-01T00:00:00Z")
         new = web("web-5d-b").cpu("2").set("metadata.creationTimestamp", "2026-01-01T01:00:00Z")
         changed = world(new, old)
@@ -52,13 +52,13 @@ class TestMore:
         changed = world(replica_set, pod("odd-1").on("n1").owned_by("ReplicaSet", "odd"))
         assert Scale("Deployment", "", "shop", 2).apply(changed) == "scaled Deployment default/shop from 1 to 2"
 
-    def test_without_a_pod_they_are_as_the_template_says(self) -> None:
+    def test_uses_the_template_without_existing_pods(self) -> None:
         changed = World([], [workload("Deployment", replicas=3)])
         Scale("Deployment", "", "web", 2).apply(changed)
         assert nodes_of(changed) == {"web-new-1": "", "web-new-2": ""}
         assert changed.pods["default", "web-new-1"].metadata.labels.keys() == {"app", "pod-template-hash"}
 
-    def test_a_stateful_set_goes_on_counting(self) -> None:
+    def test_a_stateful_set_continues_its_ordinals(self) -> None:
         changed = world(pod("db-0").on("n1").owned_by("StatefulSet", "db"))
         Scale("StatefulSet", "", "db", 3).apply(changed)
         assert list(nodes_of(changed)) == ["db-0", "db-1", "db-2"]
@@ -66,7 +66,7 @@ class TestMore:
         assert labels["apps.kubernetes.io/pod-index"] == "2"
         assert labels["statefulset.kubernetes.io/pod-name"] == "db-2"
 
-    def test_and_its_pods_have_claims_of_their_own(self) -> None:
+    def test_new_stateful_set_pods_get_their_own_claims(self) -> None:
         first = pod("db-0").on("n1").owned_by("StatefulSet", "db")
         claim = read(
             {
@@ -84,7 +84,7 @@ class TestMore:
         made = changed.of(PersistentVolumeClaim)["default", "data-db-1"]
         assert (made.spec.volume_name, made.spec.storage_class_name) == ("", "fast")
 
-    def test_claims_of_generic_ephemeral_volumes_are_the_new_pods_own(self) -> None:
+    def test_new_pods_get_their_own_ephemeral_claims(self) -> None:
         template = {"spec": {"storageClassName": "fast"}}
         like = web("web-5d-a").volume("scratch", ephemeral={"volumeClaimTemplate": template})
         changed = world(like)
@@ -94,56 +94,56 @@ class TestMore:
         assert [owner.uid for owner in claim.metadata.owner_references] == [made.metadata.uid]
 
 
-class TestFewer:
+class TestScaleDown:
     def left(self, *pods: PodBuilder, kind: str = "Deployment", name: str = "web", to: int = 1) -> list[str]:
         changed = world(*pods, now=NOW)
         Scale(kind, "", name, to).apply(changed)
         return list(nodes_of(changed))
 
-    def test_pods_without_a_node_go_first(self) -> None:
+    def test_deletes_unassigned_pods_first(self) -> None:
         assert self.left(web("a").cpu("1"), web("b", "")) == ["a"]
 
-    def test_then_pods_that_do_not_run(self) -> None:
+    def test_deletes_pending_before_running_pods(self) -> None:
         running = web("a").set("status.phase", "Running")
         assert self.left(web("b").set("status.phase", "Pending"), running) == ["a"]
 
-    def test_then_pods_that_are_not_ready(self) -> None:
+    def test_deletes_unready_before_ready_pods(self) -> None:
         assert self.left(web("a").condition("Ready", "True"), web("b").condition("Ready", "False")) == ["a"]
 
-    def test_then_the_cheapest_to_delete(self) -> None:
+    def test_deletes_the_pod_with_the_lowest_deletion_cost(self) -> None:
         dear = web("a").merge("metadata.annotations", {DELETION_COST: "10"})
         assert self.left(dear, web("b").merge("metadata.annotations", {DELETION_COST: "-1"})) == ["a"]
         assert self.left(dear, web("b").merge("metadata.annotations", {DELETION_COST: "none"})) == ["a"]
 
-    def test_then_those_with_most_of_their_kind_beside_them(self) -> None:
+    def test_deletes_from_the_node_with_the_most_replicas(self) -> None:
         assert self.left(web("a", "n1"), web("b", "n2"), web("c", "n2"), to=2)[0] == "a"
 
-    def test_then_the_youngest(self) -> None:
+    def test_deletes_the_youngest_pod(self) -> None:
         old, young = web("z", "n1"), web("b", "n2")
         path = "metadata.creationTimestamp"
         assert self.left(old.set(path, "2025-12-01T00:00:00Z"), young.set(path, "2026-01-01T23:00:00Z")) == ["z"]
 
-    def test_and_of_ready_ones_the_one_that_was_ready_last(self) -> None:
+    def test_deletes_the_most_recently_ready_pod(self) -> None:
         old, young = web("z", "n1"), web("b", "n2")
         path = "status.conditions"
         pods = old.set(path, [ready("2025-12-01T00:00:00Z")]), young.set(path, [ready("2026-01-01T23:00:00Z")])
         assert self.left(*pods) == ["z"]
 
-    def test_of_those_that_are_about_as_old_by_uid(self) -> None:
+    def test_breaks_ties_between_similar_ages_by_uid(self) -> None:
         pods = [
             web(name, f"n{name}").uid(uid).set("metadata.creationTimestamp", created)
             for name, uid, created in (("a", "2", "2026-01-01T00:00:00Z"), ("b", "1", "2026-01-01T00:10:00Z"))
         ]
         assert self.left(*pods) == ["a"]
 
-    def test_a_stateful_set_loses_the_highest_number(self) -> None:
+    def test_a_stateful_set_deletes_the_highest_ordinal(self) -> None:
         pods = [pod(f"db-{number}").on("n1").owned_by("StatefulSet", "db") for number in (10, 2, 9)]
         assert self.left(*pods, kind="StatefulSet", name="db", to=2) == ["db-2", "db-9"]
 
-    def test_to_none(self) -> None:
+    def test_scales_to_zero(self) -> None:
         assert self.left(web("a"), web("b"), to=0) == []
 
-    def test_pods_that_are_ending_are_not_counted(self) -> None:
+    def test_does_not_count_terminating_pods(self) -> None:
         changed = world(web("a"), web("b").terminating())
         assert Scale("Deployment", "", "web", 1).apply(changed) == "scaled Deployment default/web from 1 to 1"
 
@@ -155,10 +155,10 @@ class TestNames:
         pod("c").namespace("bank").owned_by("Job", "load"),
     )
 
-    def test_the_only_one_of_its_name_needs_no_namespace(self) -> None:
+    def test_a_unique_name_needs_no_namespace(self) -> None:
         assert Scale("Job", "", "load", 1).apply(world(*self.CLUSTER)) == "scaled Job bank/load from 1 to 1"
 
-    def test_default_goes_first(self) -> None:
+    def test_prefers_the_default_namespace(self) -> None:
         changed = world(*self.CLUSTER, web("d"))
         assert Scale("Deployment", "", "web", 1).apply(changed) == "scaled Deployment default/web from 1 to 1"
 
@@ -172,7 +172,7 @@ class TestNames:
             (Scale("Deployment", "shop", "web", -1), "cannot scale Deployment web to -1 pods"),
         ],
     )
-    def test_others_are_refused_with_a_hint(self, change: Scale, problem: str) -> None:
+    def test_rejects_invalid_targets_with_a_hint(self, change: Scale, problem: str) -> None:
         with pytest.raises(ChangeError, match=problem):
             change.apply(world(*self.CLUSTER))
 
@@ -187,7 +187,7 @@ class TestMissingPods:
         assert list(nodes_of(changed)) == ["web-new-1", "web-new-2"]
         assert told == ["Created 2 pods for Deployment default/web, which had none."]
 
-    def test_one_without_a_number_gets_one(self) -> None:
+    def test_replicas_default_to_one(self) -> None:
         assert len(self.made(workload("Deployment"))[0].pods) == 1
 
     def test_outdated_pods_are_left_to_the_rollout(self) -> None:
@@ -195,7 +195,7 @@ class TestMissingPods:
         assert list(nodes_of(changed)) == ["web-5d-a"]
         assert list(changed.rollouts) == [("Deployment", "default", "web")]
 
-    def test_a_daemon_set_gets_one_for_each_node(self) -> None:
+    def test_a_daemon_set_gets_one_pod_per_node(self) -> None:
         changed, _ = self.made(workload("DaemonSet", "agent"), objects=world(node("n1"), node("n2")))
         assert list(nodes_of(changed)) == ["agent-n1", "agent-n2"]
         affinity = changed.pods["default", "agent-n2"].spec.affinity
@@ -213,7 +213,7 @@ class TestMissingPods:
         assert volume.persistent_volume_claim is not None
         assert volume.persistent_volume_claim.claim_name == "data-db-1"
 
-    def test_what_another_workload_controls_gets_nothing(self) -> None:
+    def test_a_replica_set_owned_by_a_deployment_gets_no_pods(self) -> None:
         value = {
             "apiVersion": "apps/v1",
             "kind": "ReplicaSet",

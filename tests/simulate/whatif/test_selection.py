@@ -1,4 +1,4 @@
-"""Nodes picked by name, by glob, or by label selector."""
+"""Selecting nodes by name, glob or label selector."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ NODES = (node("a1").label(pool="a", disk="ssd"), node("a2").label(pool="a"), nod
         ("pool in (a,b),disk=ssd", ["a1"]),
     ],
 )
-def test_selection(text: str, names: list[str]) -> None:
+def test_selects_matching_nodes(text: str, names: list[str]) -> None:
     assert [found.metadata.name for found in matches(world(*NODES), text)] == names
 
 
@@ -41,10 +41,10 @@ def test_selection(text: str, names: list[str]) -> None:
         ("pool=" + "x" * 64, "must be no more than 63"),
     ],
 )
-def test_what_can_not_be_used(text: str, problem: str) -> None:
+def test_rejects_invalid_or_unmatched_selectors(text: str, problem: str) -> None:
     with pytest.raises(ChangeError, match=problem):
         matches(world(*NODES), text)
 
 
-def test_set_operators_as_kubectl_writes_them() -> None:
+def test_parses_kubectl_set_operators() -> None:
     assert str(parse_selector("a in (b,c),d notin (e),!f,g")) == "a in (b,c),d notin (e),!f,g"

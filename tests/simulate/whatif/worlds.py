@@ -1,4 +1,4 @@
-"""Small clusters to change."""
+"""Small clusters for tests of what-if changes."""
 
 from __future__ import annotations
 
@@ -17,15 +17,15 @@ if TYPE_CHECKING:
 
 
 def world(*items: NodeBuilder | PodBuilder | Model, now: float = 0.0) -> World:
-    """A cluster of these objects."""
+    """Return a world of these objects."""
     return World((item if isinstance(item, msgspec.Struct) else item.build() for item in items), now=now)
 
 
 def read(value: dict[str, Any]) -> Model:
-    """An object as it is in a file."""
+    """Decode an object from its manifest."""
     return decode_as(KINDS[value["apiVersion"], value["kind"]], apply_defaults(value))
 
 
 def nodes_of(changed: World) -> dict[str, str]:
-    """Pod to node ("" for none), in the order of the pods."""
+    """Return each pod's node, or "", in pod order."""
     return {name: pod.spec.node_name for (_, name), pod in changed.pods.items()}
