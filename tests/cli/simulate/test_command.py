@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import io
 import json
+import socket
 import sys
 import threading
 from contextlib import contextmanager
@@ -296,10 +297,12 @@ class TestLiveCluster:
         assert [(d["pod"], d["node"]) for d in found] == [("default/new", "n2")]
 
     def test_reports_an_unreachable_cluster(self, run: Run) -> None:
-        server = FakeApiServer(url="http://127.0.0.1:9")
-        path = write_kubeconfig(run.directory / "kubeconfig", server)
-        assert run("--from-cluster", "--kubeconfig", path) == 2
-        assert "cluster http://127.0.0.1:9: " in run.err
+        with socket.socket() as closed:  # bound but not listening, so no other process can have the port
+            closed.bind(("127.0.0.1", 0))
+            url = f"http://127.0.0.1:{closed.getsockname()[1]}"
+            path = write_kubeconfig(run.directory / "kubeconfig", FakeApiServer(url=url))
+            assert run("--from-cluster", "--kubeconfig", path) == 2
+        assert f"cluster {url}: " in run.err
 
 
 class TestWhatIf:
