@@ -66,7 +66,7 @@ def test_the_printed_lines_get_the_pod_bound(cluster, kubectl, ask, name, node_s
     (node,) = cluster.add_nodes(1, prefix=name)
     cluster.api.patch(f"/api/v1/nodes/{node}", {"spec": node_spec, "metadata": {"labels": {"disk": "hdd"}}})
     (marker,) = cluster.add_nodes(1, prefix=f"marker-{name}", cpu="1m")
-    wait_until("Berth has seen the node changes", lambda: "not found" not in ask("explain", f"no/{marker}"))
+    wait_until("Berth has seen the node changes", lambda: "0 pods" in ask("explain", f"no/{marker}"))
     cluster.api.create(berth.pod("web", cluster.create_namespace(name), **pod_spec))
     wait_until("the pod is explained", lambda: advice in ask("-n", name, "explain", "po/web"))
     lines = ask("-n", name, "explain", "po/web").partition(advice)[2].splitlines()[1:]

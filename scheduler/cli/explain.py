@@ -209,7 +209,10 @@ async def _recorded_decision(
     scheduler: DecisionsClient, namespace: argparse.Namespace, pod: PodView
 ) -> Decision | None:
     if namespace.attempt is not None and (pod.latest is None or pod.latest.summary.id != namespace.attempt):
-        return await scheduler.decision(namespace.attempt)
+        decision = await scheduler.decision(namespace.attempt)
+        if decision.summary.pod != pod.pod:
+            warn(f"attempt {namespace.attempt} belongs to pod {decision.summary.pod}, not to {pod.pod}")
+        return decision
     return None if namespace.fresh else pod.latest
 
 

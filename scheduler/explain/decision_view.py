@@ -195,8 +195,9 @@ def _rejected(picture: Picture) -> list[Rejected]:
         names = picture.names[left.rows].tolist()
         if not left.refused:
             # The nominated node was evaluated separately; do not list it twice.
+            excluded = set(names)
             for key, others in found.items():
-                found[key] = [name for name in others if name not in set(names)]
+                found[key] = [name for name in others if name not in excluded]
         found.setdefault((left.plugin, left.status, not left.refused), []).extend(names)
     groups = [
         Rejected(

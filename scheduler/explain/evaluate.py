@@ -82,7 +82,7 @@ class Evaluator:
             return evaluation
         if count_constraints(pod) > MAX_CONSTRAINTS:
             note = f"no suggestions are computed for a pod with more than {MAX_CONSTRAINTS} constraints"
-            return replace(evaluation, decision=replace(evaluation.decision, incomplete=note))
+            return replace(evaluation, decision=evaluation.decision.noting(note))
         yield
         reasons = yield from why_not(self._scheduler.state, profile or self.profile_for(pod), pod)
         return replace(evaluation, why_not=reasons)
@@ -153,7 +153,7 @@ class Evaluator:
             note = "; ".join(filter(None, (ALONE, view.incomplete, groups.describe(pod))))
             view = replace(view, incomplete=note)
         if pod.usage.unknown:
-            view = replace(view, incomplete="the pod cannot be read, so this covers only a part of it")
+            view = view.noting("the pod cannot be read, so this covers only a part of it")
         return Evaluation(time=now, decision=view, preemption=dry_run)
 
 

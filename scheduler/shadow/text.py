@@ -46,7 +46,7 @@ def report_parts(report: Report, *, limit: int) -> list[Part]:
         parts += [Styled(""), Grid(("DIFFERING PLUGIN", "DECISIONS"), rows, frozenset({1}))]
     shown = report.differences[-limit:]
     if shown:
-        parts.append(Styled(f"\nThe last {len(shown)} differences:", "bold"))
+        parts.append(Styled(f"\nThe last {'difference' if len(shown) == 1 else f'{len(shown)} differences'}:", "bold"))
         parts += [Styled(f"  {observation}") for observation in shown]
     return parts + _notes(report)
 

@@ -177,7 +177,7 @@ def _shortened(view: Decision) -> Decision:
     notice = (
         f"the report reached its size limit, so only the best {_TOP_NODES} of {len(feasible.names)} nodes are in it"
     )
-    return replace(view, feasible=best, incomplete=notice)
+    return replace(view, feasible=best).noting(notice)
 
 
 def _without_times(pending: Pending) -> Pending:

@@ -121,7 +121,9 @@ def test_a_placed_pod_without_a_record_is_evaluated(scheduler):
 
 def test_attempt_flag_selects_a_recorded_attempt(scheduler, capsys):
     assert main(["explain", "pod", "big", "--attempt", "7"]) == 0
-    assert "187 points" in capsys.readouterr().out
+    shown = capsys.readouterr()
+    assert "187 points" in shown.out
+    assert "attempt 7 belongs to pod shop/web-1, not to shop/big" in shown.err
     assert scheduler.asked == ["pod", "decision", "comparison"]
 
 

@@ -6,7 +6,7 @@ import asyncio
 import random
 from typing import TYPE_CHECKING
 
-from scheduler.explain.evaluate import Evaluator
+from scheduler.explain.evaluate import MAX_CONSTRAINTS, NOT_ASKED, Evaluator
 from scheduler.framework.status import unresolvable
 from tests.builders import info, node, pod
 from tests.cycle.rig import PROFILE, Rig
@@ -173,3 +173,12 @@ class TestWhyNot:
         placed = info(pod("q").cpu("9").scheduler(PROFILE).on("n2"), rig.state)
         rig.state.set_pod(placed)
         assert evaluator.explain(placed).why_not is None
+
+
+def test_keeps_every_note_on_what_is_missing() -> None:
+    rig = Rig()
+    rig.put(node("n1").capacity(cpu="4"))
+    rig.scheduler.profiles[PROFILE].extenders = [object()]
+    wanted = pod("p").cpu("8").node_selector({f"label-{number}": "x" for number in range(MAX_CONSTRAINTS)})
+    found = Evaluator(rig.scheduler, rig.clock).explain(info(wanted.scheduler(PROFILE), rig.state)).decision
+    assert found.incomplete.startswith(f"{NOT_ASKED}; no suggestions are computed")

@@ -37,7 +37,7 @@ def _table(filling: Filling, changes: Sequence[str], *, wide: bool = False) -> N
         parts += [Styled(""), _room(filling.room)]
     if filling.reasons:
         rows = [(str(r.nodes), r.plugin, ", ".join(r.reasons), _node_names(r)) for r in filling.reasons]
-        parts += [Styled(""), Grid(("NODES", "REJECTED BY", "REASON", "WHICH"), rows, frozenset((0,)))]
+        parts += [Styled(""), Grid(("NODES", "REJECTED BY", "REASON", "NAMES"), rows, frozenset((0,)))]
     if filling.where:
         shown = list(filling.where.items())[: None if wide else _MAX_NODES_SHOWN]
         parts += [Styled(""), Grid(("NODE", "COPIES"), [(node, str(n)) for node, n in shown], frozenset((1,)))]

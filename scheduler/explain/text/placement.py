@@ -120,7 +120,7 @@ def _table(decision: Decision, others: Sequence[NodeComparison]) -> list[Part]:
     nonzero = [column for column in feasible.columns if any(column.weighted[index] for index in indexes)]
     rows = [[*_row(column, indexes), *_cause_cell(words, column.plugin)] for column in nonzero]
     rows.append([*_totals([feasible.totals[index] for index in indexes]), *_cause_cell(words, "")])
-    columns += ["SINCE"] if any(words.values()) else []
+    columns += ["CAUSE"] if any(words.values()) else []
     parts: list[Part] = []
     if letters:
         parts += [Styled(f"{letter} = {name}") for letter, name in zip(headings, nodes, strict=True)]

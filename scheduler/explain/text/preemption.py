@@ -21,7 +21,7 @@ def parts(answer: Preemption, now: str) -> list[Part]:
     output: list[Part] = [Styled(f"{answer.sentence}.", "green" if answer.helps else "")]
     if len(answer.candidates) > 1:
         rows = [_row(one, now) for one in answer.candidates[:_MAX_CANDIDATES]]
-        output.append(Grid(("NODE", "WOULD EVICT", "PRIORITY", "PDB", "SINCE", "WORSE BY"), rows, frozenset((2, 3))))
+        output.append(Grid(("NODE", "WOULD EVICT", "PRIORITY", "PDB", "AGE", "WORSE BY"), rows, frozenset((2, 3))))
         more = answer.candidate_count - len(rows)
         output += [Styled(f"and {more} more", "dim")] if more else []
     for one in answer.candidates[:1]:

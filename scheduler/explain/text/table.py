@@ -69,7 +69,7 @@ def contrast(comparison: NodeComparison) -> list[Part]:
             (f"{part.points:+d}", part.plugin, str(part.raw[0]), str(part.raw[1]), part.words)
             for part in comparison.parts
         ]
-        columns = ("POINTS", "PLUGIN", f"RAW {comparison.node}", f"RAW {comparison.other}", "SINCE")
+        columns = ("POINTS", "PLUGIN", f"RAW {comparison.node}", f"RAW {comparison.other}", "CAUSE")
         output.append(Grid(columns, rows, frozenset((0, 2, 3))))
     return output
 
@@ -83,4 +83,4 @@ def rejections(infeasible: Mapping[str, NodeRejection], *, names: int = 8) -> Gr
     for (plugin, reason), nodes in sorted(members.items(), key=lambda item: (-len(item[1]), item[0])):
         more = f", and {len(nodes) - names} more" if len(nodes) > names else ""
         rows.append((str(len(nodes)), plugin, reason, ", ".join(sorted(nodes)[:names]) + more))
-    return Grid(("NODES", "REJECTED BY", "REASON", "WHICH"), rows, frozenset((0,)))
+    return Grid(("NODES", "REJECTED BY", "REASON", "NAMES"), rows, frozenset((0,)))

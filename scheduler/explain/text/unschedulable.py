@@ -21,8 +21,7 @@ def refused(decision: Decision) -> list[Part]:
     post_filter = decision.post_filter
     if post_filter is not None and post_filter.victims:
         place = f" on {post_filter.nominated_node}" if post_filter.nominated_node else ""
-        have = "has" if len(post_filter.victims) == 1 else "have"
-        parts.append(Styled(f"preemption{place}: {', '.join(post_filter.victims)} {have} to go"))
+        parts.append(Styled(f"preemption{place} evicts {', '.join(post_filter.victims)}"))
     elif post_filter is not None and post_filter.message:
         parts.append(Styled(post_filter.message, "dim"))
     return parts

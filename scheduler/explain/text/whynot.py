@@ -67,7 +67,7 @@ def rejections(groups: Sequence[Rejected]) -> Grid:
         more = f", and {len(group.nodes) - _MAX_NODES} more" if len(group.nodes) > _MAX_NODES else ""
         words = group.words or ", ".join(group.reasons)
         rows.append((str(len(group.nodes)), group.plugin, words, ", ".join(group.nodes[:_MAX_NODES]) + more))
-    return Grid(("NODES", "REJECTED BY", "WHICH", "NAMES"), rows, frozenset((0,)))
+    return Grid(("NODES", "REJECTED BY", "REASON", "NAMES"), rows, frozenset((0,)))
 
 
 def spread(item: SpreadArithmetic) -> Grid:

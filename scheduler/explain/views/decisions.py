@@ -1,6 +1,9 @@
 """Views of attempts: summaries, full decisions and node comparisons."""
 
 from collections.abc import Mapping
+from typing import Self
+
+from msgspec.structs import replace
 
 from scheduler.explain.record import PostFilterRecord, ReservationRecord
 from scheduler.framework.explain.base_view import View
@@ -107,6 +110,10 @@ class Decision(View, frozen=True, kw_only=True):
     steps: tuple[Step, ...] = ()
     under_way: bool = False
     incomplete: str = ""
+
+    def noting(self, note: str) -> Self:
+        """Return a copy with `note` added to `incomplete`."""
+        return replace(self, incomplete=f"{self.incomplete}; {note}" if self.incomplete else note)
 
 
 class PluginDifference(View, frozen=True, kw_only=True):

@@ -182,5 +182,6 @@ def _not_tried(profile: Profile) -> list[str]:
         notes.append("extenders were not called: they may reject what is listed here")
     per_node = [plugin.name for plugin in profile.filter if isinstance(plugin, NodeFilterPlugin)]
     if per_node:
-        notes.append(f"{listed(per_node)} is a per-node plugin and ran only where all other filters pass")
+        what = "is a per-node plugin" if len(per_node) == 1 else "are per-node plugins"
+        notes.append(f"{listed(per_node)} {what} and ran only where all other filters pass")
     return notes

@@ -117,7 +117,7 @@ def test_wide_table_has_scores_and_reasons() -> None:
         "TaintToleration   300",
         "total             300",
         "the only node that fits, whatever its score",
-        "NODES   REJECTED BY        REASON             WHICH",
+        "NODES   REJECTED BY        REASON             NAMES",
         "    2   NodeResourcesFit   Insufficient cpu   n2, n3",
         "",
         "default/b: 0/1 nodes are available: 1 Insufficient cpu.",

@@ -111,6 +111,6 @@ def test_shows_the_cause_of_each_difference_if_known():
     (standing,) = comparisons(DECISION)
     parts = tuple(replace(part, words=f"since {part.plugin}") for part in standing.parts)
     table = text(placement(DECISION, [replace(standing, parts=parts)])).splitlines()
-    assert table[1].split() == ["PLUGIN", "WEIGHT", "a", "b", "a-b", "SINCE"]
+    assert table[1].split() == ["PLUGIN", "WEIGHT", "a", "b", "a-b", "CAUSE"]
     assert table[2].endswith("+30   since ImageLocality")
     assert table[5].split() == ["total", "187", "130", "+57"]

@@ -14,9 +14,9 @@ NOW = "2026-01-02T04:04:05Z"
 def test_lists_candidate_nodes_and_why_they_rank_lower() -> None:
     assert text(parts(PREEMPTION, NOW)).splitlines() == [
         "Preemption would help now: it would evict shop/idle (priority 0) from a.",
-        "NODE   WOULD EVICT                         PRIORITY   PDB   SINCE   WORSE BY",
-        "a      shop/idle                                  0     0   1h      -",
-        "b      shop/web-0, shop/web-1 and 2 more          7     1           "
+        "NODE   WOULD EVICT                         PRIORITY   PDB   AGE   WORSE BY",
+        "a      shop/idle                                  0     0   1h    -",
+        "b      shop/web-0, shop/web-1 and 2 more          7     1         "
         "1 victim violating a PodDisruptionBudget instead of 0",
         "and 7 more",
         "shop/next would no longer be nominated to a.",

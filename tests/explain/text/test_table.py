@@ -72,7 +72,7 @@ class TestRejections:
         cpu = NodeRejection("NodeResourcesFit", "Unschedulable", ("Insufficient cpu",))
         both = NodeRejection("NodeResourcesFit", "Unschedulable", ("Insufficient cpu", "Too many pods"))
         assert plain(table.rejections({"n3": cpu, "n1": cpu, "n2": both})) == [
-            "NODES   REJECTED BY        REASON                            WHICH",
+            "NODES   REJECTED BY        REASON                            NAMES",
             "    2   NodeResourcesFit   Insufficient cpu                  n1, n3",
             "    1   NodeResourcesFit   Insufficient cpu, Too many pods   n2",
         ]

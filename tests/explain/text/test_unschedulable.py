@@ -20,7 +20,7 @@ def test_shows_the_message_and_then_the_rejections_largest_first():
 
 def test_lists_preemption_victims():
     made = PostFilterRecord("Success", "", "a", ("shop/old", "shop/older"), ("shop/old",))
-    assert "preemption on a: shop/old, shop/older have to go" in text(refused(replace(REFUSAL, post_filter=made)))
+    assert "preemption on a evicts shop/old, shop/older" in text(refused(replace(REFUSAL, post_filter=made)))
 
 
 def test_shows_the_message_if_preemption_found_no_victims():

@@ -56,7 +56,7 @@ def test_taint() -> None:
         w1 comes nearest: it lacks 500m CPU (wants 1, has 500m free).
         CPU is fragmented: 3 nodes have 1500m free together, at most 500m on one (w1), and the pod wants 1.
 
-        NODES   REJECTED BY        WHICH                                  NAMES
+        NODES   REJECTED BY        REASON                                 NAMES
             4   TaintToleration    are tainted dedicated=gpu:NoSchedule   g1, g2, g3, g4
             3   NodeResourcesFit   lack CPU                               w1, w2, w3
 
@@ -83,7 +83,7 @@ def test_fragmented_cpu() -> None:
         n01 comes nearest: it lacks 300m CPU (wants 2, has 1700m free).
         CPU is fragmented: 12 nodes have 20 free together, at most 1700m on one (n01), and the pod wants 2.
 
-        NODES   REJECTED BY        WHICH      NAMES
+        NODES   REJECTED BY        REASON     NAMES
            12   NodeResourcesFit   lack CPU   n01, n02, n03, n04, n05, n06, and 6 more
 
         Any one of these would help
@@ -107,7 +107,7 @@ def test_zone_spread() -> None:
         c1 comes nearest: it lacks 300m CPU (wants 500m, has 200m free).
         zone spread of app=web: zone-a and zone-b have 2 each, zone-c has 0; the minimum is 0, and 2 + 1 - 0 = 3 is more than maxSkew 1; zone-c holds the minimum down but can't take the pod (its nodes lack CPU).
 
-        NODES   REJECTED BY         WHICH                         NAMES
+        NODES   REJECTED BY         REASON                        NAMES
             4   PodTopologySpread   would break the zone spread   a1, a2, b1, b2
             2   NodeResourcesFit    lack CPU                      c1, c2
 
@@ -136,7 +136,7 @@ def test_anti_affinity() -> None:
         web-4 fits on none of 3 nodes: all have a pod with app=web, which its anti-affinity excludes.
         it has anti-affinity to app=web by hostname: default/web-1 on n1, default/web-2 on n2 and default/web-3 on n3.
 
-        NODES   REJECTED BY        WHICH                                                       NAMES
+        NODES   REJECTED BY        REASON                                                      NAMES
             3   InterPodAffinity   have a pod with app=web, which its anti-affinity excludes   n1, n2, n3
 
         Any one of these would help
@@ -165,7 +165,7 @@ def test_volume_in_another_zone() -> None:
         a1 comes nearest: it lacks 800m CPU (wants 1, has 200m free).
         claim data is bound to volume pv-1, which is in zone-a; the 2 nodes there lack CPU.
 
-        NODES   REJECTED BY        WHICH                                                    NAMES
+        NODES   REJECTED BY        REASON                                                   NAMES
             2   NodeResourcesFit   lack CPU                                                 a1, a2
             2   VolumeZone         are outside zone-a, where volume pv-1 of claim data is   b1, b2
 

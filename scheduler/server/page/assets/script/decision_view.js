@@ -102,7 +102,7 @@ function rejectedSection({ rejected = [], summary }) {
   ]);
   const total = rejected.reduce((sum, { nodes }) => sum + nodes.length, 0);
   const title = `Rejected: ${count(total)} of ${plural(summary.nodes ?? total, "node")}`;
-  return section(title, table("Nodes that were rejected", [">Nodes", "By", "Reason", "Which"], rows));
+  return section(title, table("Nodes that were rejected", [">Nodes", "By", "Reason", "Names"], rows));
 }
 
 function heatSection(decision, scores, app, cleanups) {

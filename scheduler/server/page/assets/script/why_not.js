@@ -67,7 +67,7 @@ function rejectedBy(rejected) {
     el("span", {}, reasons.join("; "), words ? el("span.dim", {}, ` (${words})`) : null),
     names(nodes, nodeLink, 3),
   ]);
-  return [el("h3", {}, "Rejected"), table("Nodes that reject it", [">Nodes", "By", "Reason", "Which"], rows)];
+  return [el("h3", {}, "Rejected"), table("Nodes that reject it", [">Nodes", "By", "Reason", "Names"], rows)];
 }
 
 function helps({ helps = [], tried = 0 }) {
