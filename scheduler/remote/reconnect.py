@@ -75,7 +75,9 @@ class Reconnecting:
                 if not exc.transient:
                     raise
                 if clock() - start >= self._timeout:
-                    message = f"no leader responded within {self._timeout:g} s: {exc}"
+                    message = (
+                        f"no leader responded within {self._timeout:g} s; a failover may be in progress. Cause: {exc}"
+                    )
                     raise type(exc)(message, transient=True) from exc
             if not notified and clock() - start >= _NOTIFY_AFTER:
                 notified = True

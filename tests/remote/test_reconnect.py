@@ -109,7 +109,7 @@ async def test_waits_for_a_leader_and_reports_a_long_wait_once(failures, notices
 
 @pytest.mark.looptime
 async def test_gives_up_after_the_timeout_with_the_last_error():
-    with pytest.raises(NoSchedulerError, match="no leader responded within 25 s: no holder") as caught:
+    with pytest.raises(NoSchedulerError, match=r"no leader responded within 25 s.*: no holder") as caught:
         await Reconnecting(Connections(NO_LEADER).connect).get("/a")
     assert caught.value.transient
     assert asyncio.get_running_loop().time() == pytest.approx(25)
