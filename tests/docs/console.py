@@ -34,9 +34,10 @@ def section(page: str, heading: str) -> str:
     return (ROOT / "docs" / page).read_text(encoding="utf-8").split(f"\n## {heading}\n")[1].split("\n## ")[0]
 
 
-def steps(page: str, heading: str) -> list[Step]:
-    """Return the commands of a section, in order."""
-    tokens = MarkdownIt().parse(section(page, heading))
+def steps(page: str, heading: str = "") -> list[Step]:
+    """Return the commands of a section, or of the whole page, in order."""
+    text = section(page, heading) if heading else (ROOT / "docs" / page).read_text(encoding="utf-8")
+    tokens = MarkdownIt().parse(text)
     blocks = "".join(token.content for token in tokens if token.info == "console")
     parts = re.split(r"^\$ ", re.sub(r"\\\n *", "", blocks), flags=re.MULTILINE)[1:]
     return [Step(*part.split("\n", 1)) for part in parts]

@@ -18,9 +18,11 @@ FILES = {text.splitlines()[0].removeprefix("# "): text for language, text in BLO
 
 @pytest.fixture
 def folder(tmp_path):
-    """Return the tutorial's directory, which is beside deploy/ as in a clone."""
-    (tmp_path / "deploy").symlink_to(ROOT / "deploy")
+    """Return the tutorial's directory, made in a clone as the page says."""
+    for name in ("deploy", "pyproject.toml"):
+        (tmp_path / name).symlink_to(ROOT / name)
     (tmp_path / "tutorial").mkdir()
+    (tmp_path / "tutorial/pytest.ini").touch()
     return tmp_path / "tutorial"
 
 

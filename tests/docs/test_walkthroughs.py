@@ -1,4 +1,4 @@
-"""The commands of the quickstart and of the gang guide print what those pages show.
+"""The commands of the quickstart, the gang guide and the samples of other pages print what those pages show.
 
 e2e/test_quickstart.py runs the part of the quickstart that needs a cluster.
 """
@@ -12,7 +12,8 @@ from tests.docs.console import ROOT, Step, steps
 
 QUICKSTART = steps("quickstart.md", "Without a cluster")
 GANGS = steps("choosing-a-gang.md", "Try them")
-CASES = [(".", step) for step in QUICKSTART] + [("docs/examples/choosing-a-gang", step) for step in GANGS]
+SAMPLES = steps("explain.md") + steps("simulate.md")
+CASES = [(".", step) for step in QUICKSTART + SAMPLES] + [("docs/examples/choosing-a-gang", step) for step in GANGS]
 
 
 @pytest.mark.parametrize(("directory", "step"), CASES, ids=[step.command for _, step in CASES])
