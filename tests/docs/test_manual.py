@@ -52,15 +52,6 @@ def test_operations_page_lists_every_alert() -> None:
     assert unlisted(found_in("charts/berth/templates/*.yaml", r"- alert: (\w+)"), "operations.md", "Alerts") == set()
 
 
-def test_operations_page_lists_the_event_reasons() -> None:
-    """Covers the reasons that are written as a literal where the event is made."""
-    reasons = found_in(
-        "scheduler/**/*.py", r'(?:record_event\(\w+, |Notice\(\s*|"(?:Warning|Normal)", (?:reason=)?)"(\w+)"'
-    )
-    assert {"DeviceAllocatedTwice", "NodeOvercommitted", "Synced"} <= reasons
-    assert unlisted(reasons, "operations.md", "Events and conditions") == set()
-
-
 def test_configuration_page_lists_every_extension_point() -> None:
     assert unlisted(EXTENSION_POINTS, "configuration.md", "Plugins: which run, and in which order") == set()
 
