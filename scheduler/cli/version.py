@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from scheduler.cli.errors import OK
 from scheduler.cli.parsers import add_command
+from scheduler.devices.cel_library import cel_problem
 from scheduler.version import KUBERNETES_VERSION, __version__
 
 if TYPE_CHECKING:
@@ -38,10 +39,13 @@ def main(namespace: argparse.Namespace) -> int:
         "kubernetes": KUBERNETES_VERSION,
         "python": platform.python_version(),
         "compiled": find_spec("scheduler.kernels._compiled") is not None,  # importing it would be slow
+        "deviceSelectors": not cel_problem(),
     }
     if namespace.output == "json":
         print(json.dumps(facts))
     else:
         kernels = "compiled kernels" if facts["compiled"] else "kernels not compiled"
         print(f"berth {facts['berth']}, kube-scheduler {facts['kubernetes']}, Python {facts['python']}, {kernels}")
+        if problem := cel_problem():
+            print(problem)
     return OK

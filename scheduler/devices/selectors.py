@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from scheduler.devices.cel_library import cel_problem
+
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable
 
@@ -62,6 +64,8 @@ def _inputs(device: Device, reads: frozenset[str] | None) -> Hashable:
 
 
 def _compile(expression: str) -> Selector | str:
+    if problem := cel_problem():
+        return problem
     from scheduler.devices import cel  # The library is large, and most clusters have no selector.
 
     try:

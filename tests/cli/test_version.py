@@ -26,6 +26,7 @@ def test_json(capsys):
         "kubernetes": KUBERNETES_VERSION,
         "python": platform.python_version(),
         "compiled": True,
+        "deviceSelectors": True,
     }
 
 

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
 
 import msgspec
 
+from scheduler.devices.cel_library import selector_problem
 from scheduler.devices.requests import claim_key
 from scheduler.plugins.dynamic_resources import extended
 from scheduler.plugins.dynamic_resources.claims import ClaimError, claims_of
@@ -55,6 +57,8 @@ def demand_of(pod: PodInfo, objects: ObjectStore, *, share_holds: bool = False) 
             demand.unallocated.append(claim)
         else:
             demand.allocated.append((claim, allocation))
+    if problem := selector_problem(demand.unallocated, partial(objects.get, CLASSES.key, "")):
+        raise ClaimError(problem)
     if backed and hold_on(extended.claim_for(pod, {})[0], objects) is not None:
         raise ClaimError("the claim for extended resources from the last attempt is being deleted")
     return demand if demand.allocated or demand.unallocated or backed else None

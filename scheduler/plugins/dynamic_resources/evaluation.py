@@ -14,6 +14,7 @@ import numpy.typing as npt
 from scheduler.api.nodeaffinity import compile_node_selector
 from scheduler.cache.nodes import NodeView
 from scheduler.concurrency.allowance import spend
+from scheduler.devices.cel_library import cel_problem, selector_problem
 from scheduler.devices.requests import AllocationError
 from scheduler.devices.results import allocation_of, preference
 from scheduler.devices.search import Search
@@ -47,6 +48,7 @@ class Verdict(enum.IntEnum):
     UNKNOWN_RESOURCE = 5
     ERROR = 6
     TIMEOUT = 7
+    NO_CEL_LIBRARY = 8
 
 
 _REJECTIONS: Final[dict[int, Status]] = {
@@ -92,7 +94,10 @@ class Evaluation:
             return np.full(len(rows), Verdict.LEFTOVER, np.int64)
         codes = np.zeros(len(rows), np.int64)
         for classes, positions in self._variants(rows, codes):
-            if claims := self._claims(classes):
+            claims = self._claims(classes)
+            if classes and selector_problem(claims, self.devices.class_named):
+                codes[positions] = Verdict.NO_CEL_LIBRARY  # Nodes with a device plugin need no selector.
+            elif claims:
                 codes[positions] = self._search_all(claims, rows[positions])
         fits = codes == Verdict.FITS
         for claim, allocation in demand.allocated:
@@ -108,6 +113,8 @@ class Evaluation:
         """Return the status for a code. An error is that of the first node that had one."""
         if code in _REJECTIONS:
             return _REJECTIONS[code]
+        if code == Verdict.NO_CEL_LIBRARY:
+            return unresolvable(cel_problem())
         row = self._failed_rows[code]
         try:
             if code == Verdict.ERROR:

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
 
 from scheduler.api.conditions import is_terminal, is_terminating
 from scheduler.client.kinds import DEVICE_CLASSES, NODES, PODS, RESOURCE_CLAIMS
+from scheduler.devices.cel_library import cel_problem, selector_problem
 from scheduler.framework.vector.device_classes import IMPLICIT_PREFIX
 from scheduler.simulate.devices.claims import claim_names, creation_failure, used_claims
 from scheduler.simulate.findings import Finding, FindingKind, abbreviated
@@ -70,7 +72,26 @@ def claim_findings(cluster: MemoryCluster, ignored_schedulers: Container[str] = 
             "add the claims with their status, or use --reschedule"
         )
         findings.append(Finding(FindingKind.NOT_SIMULATED, f"Pod {abbreviated(uncounted)}", message, len(uncounted)))
-    return findings
+    return [*findings, *_selector_findings(cluster, ignored_schedulers)]
+
+
+def _selector_findings(cluster: MemoryCluster, ignored_schedulers: Container[str]) -> list[Finding]:
+    """Return a finding for the pods whose result may be wrong because the CEL library is missing."""
+    classes = cluster.list(DEVICE_CLASSES)
+    backed = backed_resources(each for each in classes if each.spec.selectors)
+    affected = []
+    for pod in cluster.list(PODS) if classes else ():
+        if pod.spec.scheduler_name in ignored_schedulers or is_terminal(pod):
+            continue
+        claims = (cluster.get(RESOURCE_CLAIMS, pod.metadata.namespace, name) for name in used_claims(pod))
+        unallocated = (claim for claim in claims if claim is not None and claim.status.allocation is None)
+        if selector_problem(unallocated, partial(cluster.get, DEVICE_CLASSES, "")) or (
+            pod.status.extended_resource_claim_status is None and requested_among(pod, backed) and cel_problem()
+        ):
+            affected.append("/".join(key_of(pod)))
+    if not affected:
+        return []
+    return [Finding(FindingKind.NOT_SIMULATED, f"Pod {abbreviated(affected)}", cel_problem(), len(affected))]
 
 
 def _lacks_allocation(cluster: MemoryCluster, pod: Pod, backed: set[str]) -> bool:
