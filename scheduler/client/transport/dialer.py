@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import aiohttp
 from python_socks import ProxyError, ProxyType
-from python_socks.async_.asyncio import Proxy
 from yarl import URL
 
 from scheduler.client.errors import ConnectError
@@ -94,6 +93,8 @@ class Dialer:
     async def _tunnel(self, proxy: URL) -> socket.socket:
         """Return a socket that leads to the server. The proxy resolves the server's name."""
         if proxy.scheme.startswith("socks5"):
+            from python_socks.async_.asyncio import Proxy  # few clusters need it
+
             address = (proxy.raw_host or "", proxy.port or _SOCKS_PORT)
             socks = Proxy(ProxyType.SOCKS5, *address, proxy.user, proxy.password, rdns=True)
             return await socks.connect(self._host, self._port)

@@ -168,9 +168,9 @@ def _huffman_encode(digits: str) -> bytes:
 
 
 def _status_table() -> dict[bytes, int]:
-    """Build a lookup table from the encodings of the :status field to status codes."""
+    """Build a lookup table from the encodings of the :status field to the common status codes."""
     table = {bytes((0x80 | index,)): code for index, code in zip(_STATUSES, _INDEXED_STATUSES, strict=True)}
-    for status in range(100, 600):
+    for status in range(200, 205):
         plain, coded = str(status).encode(), _huffman_encode(str(status))
         for kind in (0, 0x10, 0x40):
             for index in _STATUSES:
