@@ -38,9 +38,8 @@ COMMANDS: Final = (
 _INTERRUPTED: Final = 130
 _EPILOG: Final = """\
 examples:
-  berth run                                  schedule the Pods that ask for schedulerName: berth, with the
-                                             cluster and the credentials of your kubeconfig
-  berth run --config berth.yaml -v 2         the same with a KubeSchedulerConfiguration, as in a cluster
+  berth run                                  schedule pods with schedulerName: berth, using your kubeconfig
+  berth run --config berth.yaml -v 2         run with a KubeSchedulerConfiguration, as the chart does
   berth explain pod web-1 -n shop            explain a pod's placement, or why it is pending
   berth pending -A                           list pending pods, grouped by cause
   berth queues                               list Volcano's queues and their shares
@@ -49,24 +48,24 @@ examples:
   berth shadow                               compare kube-scheduler's decisions with Berth's
   berth demo                                 run the scheduler on a small in-process cluster
   berth config --config berth.yaml           validate a configuration and print it with defaults
-  berth help run                             all flags of a command
+  berth help run                             list all flags of a command
 
 documentation: docs/operations.md (endpoints, signals, logs), docs/configuration.md, docs/architecture.md
 """
 
 
 class Command(Protocol):
-    """What the module of a subcommand offers."""
+    """The interface of a subcommand's module."""
 
     def add_parser(self, subparsers: SubParsers) -> None:
         """Add the subcommand's parser."""
 
     def main(self, namespace: argparse.Namespace) -> int:
-        """Do what was asked for; the exit code."""
+        """Run the subcommand and return its exit code."""
 
 
 def build_parser(program: str = "berth", commands: Sequence[str] = COMMANDS) -> argparse.ArgumentParser:
-    """The parser of the command line with these commands; each leaves its module's name in `command`."""
+    """Return a parser for these commands. It stores the chosen command's module name in `command`."""
     parser = argparse.ArgumentParser(
         prog=program,
         description="A Kubernetes scheduler: kube-scheduler's decisions, every node scored, every decision explained.",
@@ -84,12 +83,12 @@ def build_parser(program: str = "berth", commands: Sequence[str] = COMMANDS) -> 
 
 
 def kubectl() -> int:
-    """The same under the name by which kubectl finds its plugins: kubectl-berth."""
+    """Run as the kubectl plugin `kubectl-berth`, and return the exit code."""
     return main(program="kubectl berth")
 
 
 def main(arguments: Sequence[str] | None = None, program: str = "berth") -> int:
-    """Run one command; its exit code: 0, 1 if it failed, 2 if what it was given can't be used."""
+    """Run one command and return its exit code: 0 for success, 1 for a failure, 2 for invalid input."""
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy would start unused BLAS threads
     given = command_first(sys.argv[1:] if arguments is None else arguments, COMMANDS)
     if given[:1] != ["run"]:
@@ -102,9 +101,9 @@ def main(arguments: Sequence[str] | None = None, program: str = "berth") -> int:
 
 
 def _main(given: Sequence[str], program: str) -> int:
-    # Each command's module takes its time to load, so only the one that is asked for is, where that is plain.
-    one_is_enough = bool(given) and given[0] in COMMANDS and given[0] != "help"
-    parser = build_parser(program, given[:1] if one_is_enough else COMMANDS)
+    # Importing every command is slow, so import only the requested one. Help needs them all.
+    single_command = bool(given) and given[0] in COMMANDS and given[0] != "help"
+    parser = build_parser(program, given[:1] if single_command else COMMANDS)
     if "_ARGCOMPLETE" in os.environ:  # set by the script of `berth completion`
         from argcomplete import autocomplete
 

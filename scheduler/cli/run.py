@@ -22,11 +22,11 @@ if TYPE_CHECKING:
     from scheduler.cli.parsers import SubParsers
 
 _DESCRIPTION = """\
-Schedule the Pods of a cluster. Takes kube-scheduler's flags and configuration (--config), and serves its endpoints.
+Schedule the pods of a cluster. Takes kube-scheduler's flags and configuration (--config), and serves its endpoints.
 
-Without --config there is one profile, whose schedulerName is "berth": Pods that don't ask for it are left to
-kube-scheduler. With --config the file decides, as for kube-scheduler, whose name for a profile without one is
-"default-scheduler". The lease of the leader election is called "berth" unless the configuration names another.
+Without --config there is one profile, with schedulerName "berth". Other pods are left to their own schedulers.
+With --config the file defines the profiles; as in kube-scheduler, an unnamed profile is "default-scheduler".
+The leader election Lease is named "berth" unless the configuration sets another name.
 
 A changed --config file is reloaded while the scheduler runs (profiles and percentageOfNodesToScore). An invalid
 file is rejected and the last valid one stays active. Other fields and flags are read only at startup.
@@ -37,8 +37,8 @@ configuration, then from $KUBECONFIG or ~/.kube/config."""
 _EPILOG = """\
 examples:
   berth run --leader-elect=false                    run a single instance, using your kubeconfig
-  berth run --config /etc/berth/config.yaml -v 2    as the Helm chart runs it
-  berth run --write-config-to berth.yaml            a file to start from
+  berth run --config /etc/berth/config.yaml -v 2    run as the Helm chart does
+  berth run --write-config-to berth.yaml            write the default configuration to a file
   berth run --record-decisions=0                    do not record decisions
   berth run --annotate-decisions                    also write decisions to pod annotations
   berth run --volcano-conf scheduler.conf           also schedule Volcano's PodGroups and Queues
@@ -72,8 +72,8 @@ def add_parser(subparsers: SubParsers) -> None:
         const=True,
         default=None,
         metavar="true|false",
-        help="check every decision against one computed from scratch, which is slow "
-        f"(default: the environment's {_SELF_CHECK_VARIABLE}, else false)",
+        help="verify every decision by recomputing it without caches, which is slow "
+        f"(default: ${_SELF_CHECK_VARIABLE}, else false)",
     )
     own.add_argument(
         "--random-seed",
@@ -126,15 +126,15 @@ def add_parser(subparsers: SubParsers) -> None:
         type=_delay,
         default=YIELD_TIMEOUT,
         metavar="VALUE",
-        help="how long a bind may wait for another scheduler's pending pods that could take the same last room or the "
-        f"same devices; 0 disables yielding (default {YIELD_TIMEOUT:g}s)",
+        help="how long a bind may wait for another scheduler's pending pods that compete for the same capacity or "
+        f"devices; 0 disables yielding (default {YIELD_TIMEOUT:g}s)",
     )
     own.add_argument(
         "--cache-reconcile-period",
         type=_delay,
         default=RECONCILE_PERIOD,
         metavar="VALUE",
-        help="compare the cache with the API server this often, and repair what lost watch events left wrong; "
+        help="compare the cache with the API server this often, and repair differences caused by lost watch events; "
         f"0 disables it (default {RECONCILE_PERIOD:g}s)",
     )
     own.add_argument(
@@ -162,16 +162,18 @@ def add_parser(subparsers: SubParsers) -> None:
         default=False,
         metavar="true|false",
         help="let SchedulerProfile resources change weights and plugins of the profiles while the scheduler runs "
-        "(default false; needs its CRD, which the chart has)",
+        "(default false; needs the CRD that the chart installs)",
     )
     add_volcano_flags(parser)
     add_scheduler_flags(parser)
 
 
 def main(namespace: argparse.Namespace) -> int:
-    """Run the scheduler until it is stopped."""
+    """Run the scheduler until it is stopped, and return the exit code."""
+    from scheduler.app.periodic import relax_collection
     from scheduler.cli import logs
 
+    relax_collection()  # before the large imports, which would spend a tenth of their time collecting garbage
     try:
         settings = _settings(namespace)
         if settings.options.write_config_to:
@@ -194,16 +196,16 @@ def main(namespace: argparse.Namespace) -> int:
 
 
 def _settings(namespace: argparse.Namespace) -> Settings:
-    """Everything that was asked for, read and checked. Raises ValueError (of many kinds) and OSError."""
+    """Read and validate the flags and configuration files. Raises ValueError or OSError."""
     from msgspec.structs import replace
 
     from scheduler.assembly.settings import read_settings
     from scheduler.assembly.volcano_settings import read_volcano_settings
 
     if namespace.annotate_decisions and not (namespace.record_decisions and namespace.record_decisions_bytes):
-        none = "--record-decisions" if not namespace.record_decisions else "--record-decisions-bytes"
+        flag = "--record-decisions" if not namespace.record_decisions else "--record-decisions-bytes"
         raise ValueError(
-            f"--annotate-decisions writes what is recorded, and {none}=0 records nothing: set only one of them"
+            f"--annotate-decisions needs decision records, but {flag}=0 disables them: set only one of them"
         )
     settings = read_settings(namespace)
     volcano = read_volcano_settings(namespace, settings.config)
@@ -229,7 +231,7 @@ def _settings(namespace: argparse.Namespace) -> Settings:
 
 
 def _size(text: str) -> int:
-    """Bytes, as a quantity. Raises argparse.ArgumentTypeError."""
+    """Parse a quantity into bytes. Raises argparse.ArgumentTypeError."""
     try:
         size = quantity.value(text)
     except ValueError as exc:
@@ -240,7 +242,7 @@ def _size(text: str) -> int:
 
 
 def _interval(text: str) -> float:
-    """Seconds between rounds. Raises argparse.ArgumentTypeError."""
+    """Parse the burst interval into seconds. Raises argparse.ArgumentTypeError."""
     interval = seconds(text)
     if not 0 <= interval <= LONGEST:
         raise argparse.ArgumentTypeError(f"invalid interval {text!r}: it is not between 0 and {_milliseconds(LONGEST)}")
@@ -248,7 +250,7 @@ def _interval(text: str) -> float:
 
 
 def _delay(text: str) -> float:
-    """Seconds that may pass. Raises argparse.ArgumentTypeError."""
+    """Parse a non-negative duration into seconds. Raises argparse.ArgumentTypeError."""
     delay = seconds(text)
     if delay < 0:
         raise argparse.ArgumentTypeError(f"invalid delay {text!r}: it is negative")
@@ -265,7 +267,7 @@ def _self_check(flag: bool | None) -> bool:
     text = os.environ.get(_SELF_CHECK_VARIABLE, "")
     value = parse_bool(text) if text else False
     if value is None:
-        raise ValueError(f"the environment's {_SELF_CHECK_VARIABLE} is {text!r}: set it to true or false")
+        raise ValueError(f"the environment variable {_SELF_CHECK_VARIABLE} is {text!r}: set it to true or false")
     return value
 
 

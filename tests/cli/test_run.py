@@ -161,4 +161,4 @@ def test_decisions_are_written_to_pods_only_if_asked_for_and_recorded(run, capsy
     for nothing in ("--record-decisions=0", "--record-decisions-bytes=0"):
         code, settings = run("--annotate-decisions", nothing)
         assert (code, settings) == (2, None)
-        assert f"{nothing} records nothing" in capsys.readouterr().err
+        assert f"{nothing} disables them" in capsys.readouterr().err
