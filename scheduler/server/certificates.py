@@ -3,25 +3,25 @@
 from __future__ import annotations
 
 import contextlib
-import ipaddress
+import logging
 import os
-import socket
+import subprocess
+import sys
 import tempfile
-import time
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
-
-from cryptography import x509
-from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import ec
-from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 if TYPE_CHECKING:
     import ssl
     from collections.abc import Iterator
 
+_log = logging.getLogger(__name__)
+
 LIFETIME = timedelta(days=365)
+RENEW_BEFORE = timedelta(days=30)
+_SCRIPT = Path(__file__).with_name("self_signing.py")
+_TIMEOUT = 60.0
 
 
 class KeyPair(NamedTuple):
@@ -32,32 +32,26 @@ class KeyPair(NamedTuple):
 
 
 def self_signed(bind_address: str) -> KeyPair:
-    """A new certificate for this host's names and addresses, good for a year."""
-    host = socket.gethostname() or "localhost"
-    key = ec.generate_private_key(ec.SECP256R1())
-    name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, f"{host[:40]}@{int(time.time())}")])
-    now = datetime.now(UTC)
-    certificate = (
-        x509.CertificateBuilder()
-        .subject_name(name)
-        .issuer_name(name)
-        .public_key(key.public_key())
-        .serial_number(x509.random_serial_number())
-        .not_valid_before(now - timedelta(hours=1))
-        .not_valid_after(now + LIFETIME)
-        .add_extension(x509.SubjectAlternativeName(_names(host, bind_address)), critical=False)
-        .add_extension(x509.BasicConstraints(ca=True, path_length=0), critical=True)
-        .add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH]), critical=False)
-        .sign(key, hashes.SHA256())
-    )
-    return KeyPair(
-        certificate.public_bytes(serialization.Encoding.PEM),
-        key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()),
-    )
+    """Return a new certificate for this host's names and addresses, valid for a year.
+
+    A child process generates it, because the cryptography package would keep 9 MiB in this one.
+    """
+    command = [sys.executable, "-P", str(_SCRIPT), bind_address, str(LIFETIME.days)]
+    try:
+        done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=_TIMEOUT, check=True)
+        certificate, key = done.stdout.split(b"\n\n")
+    except (OSError, ValueError, subprocess.SubprocessError) as error:
+        _log.warning("generating the serving certificate in this process, because a child process failed: %s", error)
+        from scheduler.server.self_signing import generate
+
+        return KeyPair(*generate(bind_address, LIFETIME.days))
+    return KeyPair(certificate + b"\n", key)
 
 
-def ends_soon(pair: KeyPair, *, within: timedelta = timedelta(days=30)) -> bool:
+def ends_soon(pair: KeyPair, *, within: timedelta = RENEW_BEFORE) -> bool:
     """Whether the certificate expires `within` that time."""
+    from cryptography import x509
+
     return x509.load_pem_x509_certificate(pair.certificate).not_valid_after_utc < datetime.now(UTC) + within
 
 
@@ -93,14 +87,3 @@ def _readable(content: bytes) -> Iterator[str]:
             named.write(content)
             named.flush()
             yield named.name
-
-
-def _names(host: str, bind_address: str) -> list[x509.GeneralName]:
-    addresses = ["127.0.0.1", "::1"]
-    with contextlib.suppress(ValueError):
-        if not ipaddress.ip_address(bind_address).is_unspecified and bind_address not in addresses:
-            addresses.append(bind_address)
-    names: list[x509.GeneralName] = [x509.DNSName("localhost")]
-    if host != "localhost" and host.isascii():
-        names.append(x509.DNSName(host))
-    return [*names, *(x509.IPAddress(ipaddress.ip_address(address)) for address in addresses)]

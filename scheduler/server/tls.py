@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import logging
 import ssl
+import time
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from scheduler.server.certificates import KeyPair, ends_soon, load_into, pair_in_directory, self_signed
+from scheduler.server.certificates import LIFETIME, RENEW_BEFORE, KeyPair, load_into, pair_in_directory, self_signed
 
 if TYPE_CHECKING:
     from scheduler.server.options import ServerOptions
@@ -63,6 +64,7 @@ class ServingContext:
         self._options = options
         self._asks = asks_certificate
         self._generated: KeyPair | None = None
+        self._renew_at = 0.0
         self._files = self._files_to_serve()
         self._loaded: tuple[KeyPair, str] = (KeyPair(b"", b""), "")
         self._current = self.context = _context(options, asks_certificate=asks_certificate)
@@ -116,8 +118,9 @@ class ServingContext:
 
     def _pair(self) -> KeyPair:
         if self._files is None:
-            if self._generated is None or ends_soon(self._generated):
+            if self._generated is None or time.time() >= self._renew_at:
                 self._generated = self_signed(self._options.bind_address)
+                self._renew_at = time.time() + (LIFETIME - RENEW_BEFORE).total_seconds()
             return self._generated
         try:
             return KeyPair(*(Path(path).read_bytes() for path in self._files))
