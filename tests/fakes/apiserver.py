@@ -14,6 +14,7 @@ from scheduler.client.auth import Connection
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
+    from ssl import SSLContext
 
     Answer = Callable[[web.Request], Awaitable[web.StreamResponse]]
 
@@ -56,6 +57,11 @@ class FakeApiServer:
         await site.start()
         self.url = f"http://127.0.0.1:{self._runner.addresses[0][1]}"
         return self
+
+    async def serve_tls(self, context: SSLContext) -> str:
+        """Also serve HTTPS, and return its URL."""
+        await web.TCPSite(self._runner, "127.0.0.1", 0, ssl_context=context).start()
+        return f"https://127.0.0.1:{self._runner.addresses[-1][1]}"
 
     async def __aexit__(self, *error: object) -> None:
         await self._runner.cleanup()
