@@ -103,8 +103,18 @@ types: $(VENV)/.dev ## mypy, strictly
 contracts: $(VENV)/.dev ## imports go one way
 	$(BIN)/lint-imports
 
-unit: $(VENV)/.dev ## unit and property tests
-	$(BIN)/pytest tests -n auto --dist worksteal
+# Not "?=": an exported variable with one of these short names must not narrow the tests.
+T = tests
+K =
+BASE =
+UNIT_FLAGS = -p tests.selection.workers -n auto --dist worksteal$(if $(K), -k "$$K")
+
+unit: $(VENV)/.dev ## unit and property tests; select paths with T=tests/queue, and names with K=backoff
+	$(BIN)/pytest $(T) $(UNIT_FLAGS)
+
+.PHONY: changed
+changed: $(VENV)/.dev ## the unit tests of the files changed since BASE=main, committed or not; also takes K
+	@$(BIN)/python -m tests.selection.changed $(if $(BASE),--base="$$BASE") -- $(UNIT_FLAGS)
 
 .PHONY: conformance-few
 conformance-few: $(VENV)/.dev
