@@ -9,6 +9,7 @@ from typing import Any, Literal, TypeVar
 import msgspec
 import yaml
 
+from scheduler.client.deferred_models import defer_models
 from scheduler.config.encoding import to_utf8
 
 __all__ = ["Cluster", "Exec", "Kubeconfig", "KubeconfigError", "Selection", "User", "loaders"]
@@ -220,6 +221,7 @@ def _validate(cluster: Cluster, user: User, context: str) -> None:
 
 def loaders() -> tuple[Any, Any]:
     """Return `kubernetes_asyncio.config` and its `Configuration` class. The import is slow, so it is deferred."""
+    defer_models()
     from kubernetes_asyncio import client, config
 
     return config, client.Configuration

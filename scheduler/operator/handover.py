@@ -13,8 +13,7 @@ from urllib.parse import urlencode
 import msgspec
 
 from scheduler.client.errors import StreamError
-from scheduler.concurrency.imports import import_in_thread
-from scheduler.operator.watch import PATH
+from scheduler.operator.watch import PATH, import_kopf
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping
@@ -84,7 +83,7 @@ class Handover:
     async def _run_kopf(self) -> None:
         await self._profile_exists.wait()
         try:
-            await import_in_thread("kopf")
+            await import_kopf()
         except ImportError as exc:
             log.error("SchedulerProfiles are watched without kopf. Check Berth's installation: %s", exc)
             await asyncio.Event().wait()

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, Final, cast
 
 import aiohttp
 
+from scheduler.client.deferred_models import defer_models
 from scheduler.client.transport.aiohttp_session import aiohttp_session
 from scheduler.concurrency.imports import import_in_thread
 
@@ -39,6 +40,12 @@ _REQUEST_TIMEOUT: Final = 30.0
 _STOP_TIME: Final = 2.0
 
 
+async def import_kopf() -> None:
+    """Import kopf without blocking the event loop. Raises ImportError."""
+    defer_models()
+    await import_in_thread("kopf")
+
+
 async def watch_profiles(
     connection: Connection,
     heard: Callable[[str | None, Mapping[str, Any]], None],
@@ -61,7 +68,7 @@ async def watch_resource(
     Ends when kopf stops, for example because the CRD was deleted or access was revoked. kopf installs SIGTERM and
     SIGINT handlers at startup; `on_signals_taken` is called before a signal can be delivered, to restore Berth's.
     """
-    await import_in_thread("kopf")
+    await import_kopf()
     import kopf
 
     # kopf's fatal error is also raised here, so it can be logged as one line instead of three tracebacks.

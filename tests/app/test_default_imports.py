@@ -22,6 +22,7 @@ from tests.operator.test_reconcile import body
 ROOT = Path(__file__).parents[2]
 ON_DEMAND = {
     *("argcomplete", "cel_expr_python", "cryptography", "kopf", "kubernetes_asyncio", "rich"),
+    "kubernetes_asyncio.client.models.v1_pod",
     *("scheduler.contrib", "scheduler.devices.cel", "scheduler.gangs", "scheduler.sdk", "scheduler.shadow"),
     *("scheduler.simulate", "scheduler.testing", "scheduler.volcano"),
 }

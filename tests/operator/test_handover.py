@@ -35,8 +35,8 @@ class Rig:
         for line in lines:
             self._lines.put_nowait(line)
 
-    async def import_in_thread(self, name):
-        self.imports.append(name)
+    async def import_kopf(self):
+        self.imports.append("kopf")
         await self.imported
 
     def _on_event(self, kind, found):
@@ -58,7 +58,7 @@ class Rig:
 async def rig(monkeypatch):
     async with FakeApiServer() as server, Session(server.connection, qps=0) as session:
         made = Rig(server, session)
-        monkeypatch.setattr("scheduler.operator.handover.import_in_thread", made.import_in_thread)
+        monkeypatch.setattr("scheduler.operator.handover.import_kopf", made.import_kopf)
         yield made
         await stop_task(made.task)
 
