@@ -14,7 +14,7 @@ from scheduler.explain.cluster_view import node_pods, nodes_view, overview
 from scheduler.explain.decision_view import of_decision
 from scheduler.explain.pending import pending_view
 from scheduler.explain.places import place_of
-from scheduler.explain.pod_view import PENDING
+from scheduler.explain.pod_view import PENDING, UNKNOWN
 from scheduler.explain.pod_view import SCHEDULED as PLACED
 from scheduler.explain.views import Decision, Evaluation, PodView, Summary, SummaryPage
 from scheduler.server.page.document import Document, packed, report, unpacked
@@ -95,7 +95,7 @@ class Report:
             "nodes": nodes_view(scheduler.state, now),
             "decisions": SummaryPage(items=tuple(reversed(self._summaries))),
             **{f"nodes/{name}": node_pods(scheduler.state, name) for name in scheduler.state.nodes.rows},
-            **{f"pods/{pod.pod}": pod for pod in self._pods(simulation)},
+            **{f"pods/{pod.pod}": pod for pod in self._pods(simulation, decisions)},
         }
         for decision in decisions:
             if decision.why_not is not None:
@@ -118,9 +118,10 @@ class Report:
         seen: set[str] = set()
         for index in reversed(range(len(self._summaries))):
             summary = self._summaries[index]
-            is_latest, final = summary.pod not in seen, final_decisions[summary.pod]
+            is_latest, final = summary.pod not in seen, final_decisions.get(summary.pod)
             seen.add(summary.pod)
-            if summary.result != SCHEDULED or (is_latest and final.node is not None):
+            # A pod that a rollout deleted has no final decision.
+            if summary.result != SCHEDULED or final is None or (is_latest and final.node is not None):
                 continue
             result, message = (final.status, final.message) if is_latest else (UNSCHEDULABLE, _REJECTED_AFTER_SELECTION)
             self._summaries[index] = replace(summary, result=result, node="", message=message)
@@ -128,21 +129,22 @@ class Report:
             view = msgspec.json.decode(unpacked(self._answers[path]), type=Decision)
             self._answers[path] = packed(_encode(replace(view, summary=self._summaries[index])))
 
-    def _pods(self, simulation: Simulation) -> Iterable[PodView]:
+    def _pods(self, simulation: Simulation, decisions: Iterable[PodDecision]) -> Iterable[PodView]:
         """Build the views of attempted and pending pods. The web UI looks up their decisions separately."""
         tried: dict[str, list[Summary]] = {}
         for summary in reversed(self._summaries):
             tried.setdefault(summary.pod, []).append(summary)
         queue = simulation.scheduler.queue
         waiting = {entry.pod.key: entry for entries in queue.pending().values() for entry in entries}
+        remaining = {decision.pod for decision in decisions} | waiting.keys()
         for key in {**tried, **waiting}:
             attempts = tuple(tried.get(key, ()))
             entry = waiting.get(key)
-            placed = entry is None and attempts[0].result == SCHEDULED
+            placed = key in remaining and entry is None and attempts[0].result == SCHEDULED
             yield PodView(
                 pod=key,
                 uid=attempts[0].uid if attempts else "",
-                state=PLACED if placed else PENDING,
+                state=PLACED if placed else PENDING if key in remaining else UNKNOWN,
                 profile=attempts[0].profile if attempts else "",
                 node=attempts[0].node if placed else "",
                 priority=entry.pod.priority if entry is not None else 0,

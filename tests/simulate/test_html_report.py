@@ -1,5 +1,6 @@
 from __future__ import annotations
 
+import asyncio
 import base64
 import gzip
 import json
@@ -10,6 +11,7 @@ import pytest
 from scheduler.plugins.registry import IN_TREE
 from scheduler.simulate.html_report import Report
 from tests.builders import node, pod
+from tests.simulate.rollout.rolling import changed, workload
 from tests.simulate.test_simulation import Pairs, simulation
 
 
@@ -123,3 +125,13 @@ async def test_lists_a_pod_rejected_at_permit_as_unschedulable():
     assert {(item["result"], item.get("node", "")) for item in earlier} == {("Unschedulable", "")}
     assert found[f"decisions/{last['id']}"]["summary"] == last
     assert found["pods/default/odd"]["state"] == "Pending"
+
+
+def test_keeps_the_attempts_of_a_pending_pod_that_a_rollout_deleted():
+    world = changed(workload("Deployment", "old", cpu=9, replicas=1), workload("Deployment", "new", replicas=1), [4])
+    report, _ = asyncio.run(answers(*world.objects(), world=world))
+    pods = [view for path, view in report.items() if path.startswith("pods/")]
+    assert {(view["state"], view["decisions"][0]["result"]) for view in pods} == {
+        ("Unknown", "Unschedulable"),
+        ("Scheduled", "Scheduled"),
+    }
