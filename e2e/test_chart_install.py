@@ -34,7 +34,7 @@ def test_kube_scheduler_reads_the_configuration(
     given, written = tmp_path / "given.yaml", tmp_path / "written.yaml"
     given.write_text(yaml.safe_dump(config))
     subprocess.run(
-        [binary("kube-scheduler"), "--config", given, "--write-config-to", written],
+        [binary("kube-scheduler"), "--config", given, "--write-config-to", written, "--secure-port=0"],
         check=True,
         capture_output=True,
     )

@@ -15,6 +15,7 @@ import pytest
 
 from e2e.controlplane import ApiClient, ApiError, ControlPlane, resident, wait_until
 from e2e.controlplane.folders import OwnedFolder
+from e2e.controlplane.process import free_port, ports_of
 
 
 def pod(name: str, namespace: str, **spec: Any) -> dict[str, Any]:
@@ -201,3 +202,11 @@ def _lives(pid: int) -> bool:
 def test_the_api_server_comes_back_with_its_data_after_a_crash(control_plane: ControlPlane, nodes: list[str]):
     control_plane.restart_apiserver()
     assert control_plane.api.get(f"/api/v1/nodes/{nodes[0]}")["metadata"]["name"] == nodes[0]
+
+
+def test_no_port_is_handed_out_twice():
+    first, second = (
+        ports_of({"PYTEST_XDIST_WORKER": name, "PYTEST_XDIST_WORKER_COUNT": "2"}) for name in ("gw0", "gw1")
+    )
+    assert set(first).isdisjoint(second)
+    assert len({free_port() for _ in range(500)}) == 500

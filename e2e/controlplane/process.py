@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import os
 import random
 import signal
@@ -9,10 +10,11 @@ import socket
 import subprocess
 import sys
 import time
+from functools import cache
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping, Sequence
+    from collections.abc import Callable, Iterator, Mapping, Sequence
     from pathlib import Path
 
 # Asks Linux to kill the process when its parent ends, however that ends, and then becomes the program. Done by
@@ -26,7 +28,7 @@ if sys.platform == "linux":
         sys.exit("the parent has ended")
 os.execv(command[0], command)
 """
-_PORTS = range(20000, 32768)  # below the range from which outgoing connections get theirs
+_PORTS = range(11000, 20000)  # below those of the Go programs (local/http.go) and of outgoing connections
 _TAIL = 25
 
 
@@ -102,9 +104,21 @@ class Process:
         return self._process.wait()
 
 
+def ports_of(environment: Mapping[str, str]) -> range:
+    """Return the ports that a process may use. Parallel pytest workers get disjoint ranges."""
+    worker = int(environment.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
+    return _PORTS[worker :: int(environment.get("PYTEST_XDIST_WORKER_COUNT", "1"))]
+
+
+@cache
+def _candidates() -> Iterator[int]:
+    ports = ports_of(os.environ)
+    return itertools.cycle(random.SystemRandom().sample(ports, len(ports)))
+
+
 def free_port() -> int:
-    """A TCP port that nothing listens on at the moment."""
-    for port in random.SystemRandom().sample(_PORTS, 200):
+    """Return a TCP port that nothing listens on. It is not returned again until all others have been."""
+    for port in itertools.islice(_candidates(), 200):
         with socket.socket() as probe:
             try:
                 probe.bind(("127.0.0.1", port))
