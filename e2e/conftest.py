@@ -26,7 +26,7 @@ _NEEDS = {
     "kubelet_stand_in": ("kubelet",),
     "oracle": ("oracle",),
     "with_help": ("kube-scheduler",),
-    "shadowed": ("etcd", "kube-apiserver", "kube-scheduler"),
+    "spare": ("etcd", "kube-apiserver", "kube-scheduler"),
     "with_kube_scheduler": ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"),
     "session_programs": ("sessions", "etcd", "kube-apiserver"),
     "helm": ("helm",),
@@ -37,7 +37,21 @@ _NEEDS = {
     "device_cluster": ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"),
     "volcano_cluster": ("etcd", "kube-apiserver"),
 }
+# Parallel runs give all tests of one of these session fixtures to one worker. Its control plane then starts once, and
+# sees the tests in the same order in every run.
+_SHARED = ("contested", "device_cluster", "spare", "control_plane")
 _names = itertools.count(1)
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line("markers", "long: repeats a kind of scenario that CI already covers; see `make e2e-long`")
+    config.addinivalue_line("markers", "alone: needs all cores, so `make e2e` runs no other test beside it")
+
+
+def pytest_itemcollected(item: pytest.Item) -> None:
+    """Group the tests for `--dist loadgroup`: by their shared control plane, or else by file."""
+    shared = (name for name in _SHARED if name in getattr(item, "fixturenames", ()))
+    item.add_marker(pytest.mark.xdist_group(next(shared, item.path.stem)))
 
 
 def pytest_collection_finish(session: pytest.Session) -> None:
@@ -72,6 +86,20 @@ def control_plane() -> Iterator[ControlPlane]:
     """A running etcd and kube-apiserver, the same for all tests."""
     with ControlPlane() as cluster:
         yield cluster
+
+
+@pytest.fixture(scope="session")
+def spare() -> Iterator[ControlPlane]:
+    """A control plane for tests that must see no other test's nodes and pods. They delete their own."""
+    with ControlPlane() as cluster:
+        yield cluster
+
+
+@pytest.fixture
+def vacant(spare: ControlPlane) -> Iterator[ControlPlane]:
+    """A control plane without nodes or pods."""
+    yield spare
+    spare.clear()
 
 
 @pytest.fixture

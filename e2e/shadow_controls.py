@@ -57,12 +57,6 @@ def kube_scheduler(cluster: ControlPlane, node: str) -> Iterator[None]:
         cluster.stop_component("kube-scheduler")
 
 
-def clear(cluster: ControlPlane) -> None:
-    """Delete all nodes, and the pods of the default namespace."""
-    cluster.api.delete(_PODS_PATH, grace=0)
-    cluster.api.delete("/api/v1/nodes")
-
-
 def run_control(
     cluster: ControlPlane, *flags: str, at_random: bool, burst: bool, seed: int = 1
 ) -> tuple[int, dict[str, Any]]:
@@ -105,7 +99,7 @@ def main() -> None:
             for burst in (False, True):
                 for seed in (1, 2, 3):
                     _, report = run_control(cluster, at_random=at_random, burst=burst, seed=seed)
-                    clear(cluster)
+                    cluster.clear()
                     binder = "random binder" if at_random else f"kube-scheduler {report['clusterVersion']}"
                     print(f"{binder}, {'burst' if burst else 'one at a time'}, seed {seed}: {report['outcomes']}")
         print(report.get("versionWarning", "No version skew."))

@@ -8,7 +8,6 @@ import pytest
 import yaml
 
 from e2e import berth, tools
-from e2e.controlplane import ControlPlane
 from e2e.controlplane.api import wait_until
 from scheduler.cli.main import main
 
@@ -24,9 +23,9 @@ def kubectl():
 
 
 @pytest.fixture(scope="module")
-def cluster():
-    with ControlPlane() as running:
-        yield running
+def cluster(spare):
+    yield spare
+    spare.clear()
 
 
 @pytest.fixture(scope="module")

@@ -7,7 +7,6 @@ import pytest
 
 from e2e import berth, device_lab, node_race, races
 from e2e.barriers import wait_for_permission
-from e2e.controlplane import ControlPlane
 from e2e.faults import HELD, Refusal
 from e2e.rivals import OURS, SCHEDULERS, THEIRS, behind_proxy, staged
 from e2e.volcano import eventually
@@ -89,24 +88,23 @@ class TestBehindProxies:
         assert overcommits(stage, schedulers[1]) == 1
 
 
-@pytest.mark.usefixtures("with_help")
 @pytest.mark.parametrize(("yield_timeout", "overcommitted"), [("", 0), ("0", 2)], ids=["default", "control"])
-def test_as_the_chart_starts_it(yield_timeout, overcommitted):
+def test_as_the_chart_starts_it(vacant, yield_timeout, overcommitted):
     """Both get pods for the same room, while kube-scheduler's binds are held. Only yielding avoids the overcommit."""
-    with ControlPlane() as cluster:
-        cluster.add_nodes(2, cpu="1")
-        flags = [f"--yield-timeout={yield_timeout}"] if yield_timeout else []
-        with behind_proxy(cluster, THEIRS) as (proxy, _), races.as_the_chart_starts_it(cluster, *flags) as ours:
-            eventually("Berth leads", lambda: "Scheduling pods of" in ours.log)
-            held = proxy.fail("POST */binding", outcome=HELD, times=2)
-            theirs = SCHEDULERS[THEIRS]
-            cluster.api.create_all(berth.pod(f"theirs-{n}", "default", cpu="1", scheduler=theirs) for n in range(2))
-            eventually("kube-scheduler has chosen the nodes", held.spent)
-            cluster.api.create_all(berth.pod(f"ours-{n}", "default", cpu="1") for n in range(2))
-            cluster.api.create(berth.pod("small", "default", cpu="0"))
-            bound = lambda: sum(map(bool, berth.placements(cluster, "default").values()))  # noqa: E731
-            eventually("Berth has decided", lambda: bound() >= 1 + overcommitted)
-            held.release.set()
-            pods = "/api/v1/namespaces/default/pods"
-            eventually("all are decided", lambda: all(map(node_race.is_decided, cluster.api.list(pods))))
-            assert (bound(), len(berth.overcommitted(cluster))) == (3 + overcommitted, overcommitted)
+    cluster = vacant
+    cluster.add_nodes(2, cpu="1")
+    flags = [f"--yield-timeout={yield_timeout}"] if yield_timeout else []
+    with behind_proxy(cluster, THEIRS) as (proxy, _), races.as_the_chart_starts_it(cluster, *flags) as ours:
+        eventually("Berth leads", lambda: "Scheduling pods of" in ours.log)
+        held = proxy.fail("POST */binding", outcome=HELD, times=2)
+        theirs = SCHEDULERS[THEIRS]
+        cluster.api.create_all(berth.pod(f"theirs-{n}", "default", cpu="1", scheduler=theirs) for n in range(2))
+        eventually("kube-scheduler has chosen the nodes", held.spent)
+        cluster.api.create_all(berth.pod(f"ours-{n}", "default", cpu="1") for n in range(2))
+        cluster.api.create(berth.pod("small", "default", cpu="0"))
+        bound = lambda: sum(map(bool, berth.placements(cluster, "default").values()))  # noqa: E731
+        eventually("Berth has decided", lambda: bound() >= 1 + overcommitted)
+        held.release.set()
+        pods = "/api/v1/namespaces/default/pods"
+        eventually("all are decided", lambda: all(map(node_race.is_decided, cluster.api.list(pods))))
+        assert (bound(), len(berth.overcommitted(cluster))) == (3 + overcommitted, overcommitted)

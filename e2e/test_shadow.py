@@ -11,32 +11,23 @@ import pytest
 
 from e2e import berth
 from e2e.barriers import wait_for_permission
-from e2e.controlplane import ControlPlane
-from e2e.shadow_controls import clear, kube_scheduler, run_control, shadow
+from e2e.shadow_controls import kube_scheduler, run_control, shadow
 from scheduler.version import KUBERNETES_VERSION
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from e2e.controlplane import ControlPlane
 
 PODS = 1000
 READER = "shadow-reader"
 ZONE, HOST = "topology.kubernetes.io/zone", "kubernetes.io/hostname"
 
 
-@pytest.fixture(scope="module")
-def shadowed() -> Iterator[ControlPlane]:
-    """A separate control plane, so that no other test's pods are observed."""
-    with ControlPlane() as running:
-        _may_read(running)
-        wait_for_permission(running, READER, verb="list", resource="pods")
-        yield running
-
-
 @pytest.fixture
-def cluster(shadowed: ControlPlane) -> Iterator[ControlPlane]:
-    """The control plane without nodes or pods."""
-    yield shadowed
-    clear(shadowed)
+def cluster(vacant: ControlPlane) -> ControlPlane:
+    """A control plane without nodes or pods, which READER may read."""
+    _may_read(vacant)
+    wait_for_permission(vacant, READER, verb="list", resource="pods")
+    return vacant
 
 
 def _may_read(cluster: ControlPlane) -> None:

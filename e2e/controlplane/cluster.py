@@ -26,7 +26,6 @@ if TYPE_CHECKING:
     from types import TracebackType
 
 _NAMESPACES = ("default", "kube-system")
-_GRACE = 3.0  # kube-apiserver waits for watches to end, but its data is thrown away
 
 
 class ControlPlane:
@@ -103,7 +102,7 @@ class ControlPlane:
             client.close()
         while self._processes:
             _, process = self._processes.popitem()
-            process.stop(grace=_GRACE)
+            process.kill()  # After SIGTERM, kube-apiserver waits for watches to end. Its data is discarded anyway.
         self._folder.remove()
 
     # Credentials
@@ -167,6 +166,13 @@ class ControlPlane:
         self.api.create({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata})
         self._default_account(name)
         return name
+
+    def clear(self) -> None:
+        """Delete all pods and nodes at once."""
+        now = {"kind": "DeleteOptions", "apiVersion": "v1", "gracePeriodSeconds": 0}
+        for namespace in {pod["metadata"]["namespace"] for pod in self.api.list("/api/v1/pods")}:
+            self.api.request("DELETE", f"/api/v1/namespaces/{namespace}/pods", now)
+        self.api.delete("/api/v1/nodes")
 
     # Components
 
