@@ -30,7 +30,7 @@ endif
 .DEFAULT_GOAL := help
 .PHONY: help run venv dev test check lint format types contracts unit conformance e2e tools cluster cluster-down kind \
 	bench bench-micro bench-previous sessions coverage lock manifests krew image clean \
-	test-all test-older prerequisites smoke chaos fuzz kind-down workloads gangs
+	test-all test-older prerequisites smoke chaos fuzz kind-down workloads gangs e2e-long node
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "; print "usage: make TARGET [NAME=VALUE ...]\n"} \
@@ -52,7 +52,9 @@ $(VENV)/bin/python:
 	$(PYTHON) -m venv $(VENV)
 
 $(VENV)/.run: requirements.lock requirements-build.lock pyproject.toml $(COMPILED) | $(VENV)/bin/python
-	$(BIN)/pip install $(PIP_FLAGS) --require-hashes -r requirements.lock -r requirements-build.lock
+	$(BIN)/pip install $(PIP_FLAGS) --require-hashes -r requirements-build.lock
+	$(BIN)/python hatch_build.py requirements.lock > $(VENV)/requirements.lock
+	$(BIN)/pip install $(PIP_FLAGS) --require-hashes -r $(VENV)/requirements.lock
 	$(BIN)/pip install $(PIP_FLAGS) --no-build-isolation --no-deps -e .
 	@touch $@
 
@@ -67,7 +69,7 @@ $(VENV)/.fuzz: requirements-fuzz.lock $(VENV)/.dev
 test: check unit ## lint, types, unit and property tests, recorded conformance; needs only Python
 
 test-all: prerequisites test ## also live conformance, end-to-end tests and the oldest supported Kubernetes
-	$(MAKE) -j1 tools conformance-few e2e test-older bench-previous KUBERNETES=1.31
+	$(MAKE) -j1 tools e2e test-older bench-previous KUBERNETES=1.31
 
 prerequisites: $(VENV)/.dev
 	bash .ci/prerequisites $(BIN)/python
@@ -116,10 +118,6 @@ unit: $(VENV)/.dev ## unit and property tests; select paths with T=tests/queue, 
 changed: $(VENV)/.dev ## the unit tests of the files changed since BASE=main, committed or not; also takes K
 	@$(BIN)/python -m tests.selection.changed $(if $(BASE),--base="$$BASE") -- $(UNIT_FLAGS)
 
-.PHONY: conformance-few
-conformance-few: $(VENV)/.dev
-	$(BIN)/python -m e2e.oracle.conformance -n 200 --seed $(SEED) $(if $(PROFILE),--profile $(PROFILE))
-
 conformance: $(VENV)/.dev ## N=2000 generated cases of each profile (or PROFILE=spread), against the real scheduler's code
 	$(BIN)/python -m e2e.oracle.conformance -n $(N) --seed $(SEED) $(if $(PROFILE),--profile $(PROFILE))
 
@@ -136,7 +134,14 @@ gangs: $(VENV)/.dev ## Berth through all gang scenarios recorded with kube-sched
 	$(BIN)/python -m e2e.gangs check
 
 e2e: $(VENV)/.dev tools ## end to end, on the real etcd and kube-apiserver
-	$(BIN)/pytest e2e
+	$(BIN)/pytest e2e -m "not long and not alone" -n $(PARALLEL) --dist loadgroup --durations 10
+	$(BIN)/pytest e2e -m "not long and alone"
+
+e2e-long: $(VENV)/.dev tools ## the long end-to-end scenarios; `make e2e` has one of each kind
+	$(BIN)/pytest e2e -m long
+
+node: $(VENV)/.dev tools ## the image and the chart under a real kubelet, in a QEMU guest (needs root and Debian)
+	$(BIN)/python -m e2e.node
 
 tools: $(VENV)/.dev ## build etcd, kube-apiserver, kube-scheduler, ... (once; over half an hour on two cores)
 	$(BIN)/python -m e2e.tools build

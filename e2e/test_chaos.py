@@ -17,6 +17,7 @@ if TYPE_CHECKING:
     from pathlib import Path
 
 pytestmark = [
+    pytest.mark.alone,
     pytest.mark.timeout(900),
     pytest.mark.usefixtures("chaos_programs", "helm"),
     # asyncio can leak the proxy's sockets when a port closes during a handshake. Berth runs in other processes.
@@ -52,6 +53,7 @@ def test_lost_room_and_a_misbehaving_tenant_cause_no_violation(tmp_path: Path):
     assert any(isinstance(record, Pod) and record.role == RIVAL and record.node in shared for record in history)
 
 
+@pytest.mark.long
 def test_the_run_fails_without_the_last_check_before_a_bind(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     assert main(["--no-bind-check", "--faults=12", f"--output={tmp_path}", "--kinds", *lost_room.FAULTS]) == 1
     assert f"{checker.ROOM_GONE}: berth-" in capsys.readouterr().out
@@ -62,11 +64,13 @@ def test_the_run_fails_with_the_fence_switched_off(tmp_path: Path, capsys: pytes
     assert f"{checker.DEPOSED_WRITE}: berth-" in capsys.readouterr().out
 
 
+@pytest.mark.long
 def test_the_run_fails_if_devices_in_flight_count_as_free(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     assert main(["--no-holds", "--faults=10", "--kinds=claim-delayed", f"--output={tmp_path}"]) == 1
     assert f"{checker.DOUBLE_ALLOCATION}: " in capsys.readouterr().out
 
 
+@pytest.mark.long
 def test_the_run_fails_if_members_are_scheduled_one_by_one(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     assert main(["--no-groups", "--faults=5", "--kinds=extender-slow", "--recovery=15", f"--output={tmp_path}"]) == 1
     output = capsys.readouterr().out

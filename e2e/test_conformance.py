@@ -17,19 +17,19 @@ GATED = [(gates, profile) for gates, profiles in coverage.GATED.items() for prof
 
 @pytest.mark.parametrize("profile", PROFILES)
 def test_decisions_equal_those_of_kube_scheduler(profile: str):
-    report = run(profile, seed=1, n=CASES)
+    report = run(profile, seed=1, n=5 * CASES)
     assert report.ok, str(report)
 
 
 @pytest.mark.parametrize("profile", PROFILES)
-def test_so_they_do_with_what_is_kept_from_earlier_decisions_and_each_checked(profile: str):
-    """Each case is come to by decisions on parts of its state, and compared with a state rebuilt from scratch."""
+def test_decisions_equal_with_cached_results_and_the_self_check(profile: str):
+    """Each case follows decisions on parts of its state, and is compared with a state rebuilt from scratch."""
     report = run(profile, seed=2, n=CASES // 2, berth=[*BERTH, "--self-check"])
     assert report.ok, str(report)
 
 
 @pytest.mark.parametrize(("gates", "profile"), GATED)
-def test_so_they_do_under_feature_gates_that_change_them(gates: str, profile: str):
+def test_decisions_equal_under_feature_gates(gates: str, profile: str):
     report = run(profile, seed=1, n=CASES, gates=gates)
     assert report.ok, str(report)
 

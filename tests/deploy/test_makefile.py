@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import subprocess
 from pathlib import Path
@@ -54,8 +55,17 @@ def test_make_test_needs_no_end_to_end_tools(make):
 def test_ci_runs_each_suite_once(make):
     commands = make("--dry-run", "test", "test-all").stdout
     assert commands.count("pytest tests") == 1
-    assert commands.count("pytest e2e\n") == 1
     assert "--last-failed" not in commands
+
+
+@pytest.mark.parametrize("long", [False, True])
+@pytest.mark.parametrize("alone", [False, True])
+def test_each_end_to_end_test_belongs_to_one_command(make, long, alone):
+    def selections(*targets):
+        expressions = re.findall(r'pytest e2e -m "?([a-z ]+)', make("--dry-run", *targets).stdout)
+        return sum(eval(expression, {"long": long, "alone": alone}) for expression in expressions)
+
+    assert (selections("test", "test-all"), selections("e2e-long")) == ((0, 1) if long else (1, 0))
 
 
 def test_all_missing_prerequisites_are_named_at_once(tmp_path):
