@@ -23,12 +23,13 @@ if TYPE_CHECKING:
 
     from e2e.controlplane.api import Object
 
+IMAGE = "registry.k8s.io/pause:3.10"
 _LABEL = "berth.dev/smoke"
 _HOSTNAME = "kubernetes.io/hostname"
 _PRIORITIES = {"low": -(2**31), "high": -(2**31) + 1}
 _CONTAINER = {
     "name": "pause",
-    "image": "registry.k8s.io/pause:3.10",
+    "image": IMAGE,
     "securityContext": {
         "runAsNonRoot": True,
         "allowPrivilegeEscalation": False,
@@ -161,8 +162,13 @@ def volume_binding(workspace: Workspace) -> None:
 CHECKS = (binding, unschedulable, scheduling_gate, preemption, volume_binding)
 
 
-def run(kubeconfig: Path, scheduler: str = "berth", timeout: float = 90.0) -> None:
-    """Run all checks and clean up. Raises SmokeError at the first failure, and ToolError."""
+def run(
+    kubeconfig: Path,
+    scheduler: str = "berth",
+    timeout: float = 90.0,
+    checks: Sequence[Callable[[Workspace], None]] = CHECKS,
+) -> None:
+    """Run the checks and clean up. Raises SmokeError at the first failure, and ToolError."""
     workspace = Workspace(kubeconfig, scheduler, timeout)
     workspace.create("v1", "Namespace", workspace.name)
     try:
@@ -170,7 +176,7 @@ def run(kubeconfig: Path, scheduler: str = "berth", timeout: float = 90.0) -> No
             workspace.create("scheduling.k8s.io/v1", "PriorityClass", f"{workspace.name}-{name}", value=value)
         account = ("get", "serviceaccount", "default", "--ignore-not-found")
         workspace.wait("the namespace has a default ServiceAccount", lambda: workspace.kubectl(*account))
-        for check in CHECKS:
+        for check in checks:
             check(workspace)
             print(f"ok  {check.__doc__}", flush=True)
     finally:

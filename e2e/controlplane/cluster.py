@@ -116,6 +116,13 @@ class ControlPlane:
         token = self.service_account_token(namespace, name)
         return self._credentials.token_kubeconfig(f"{namespace}-{name}", token, in_file=token_file)
 
+    def kubelet_files(self, node: str, server: str) -> list[Path]:
+        """Return ca.crt, kubelet.crt, kubelet.key and kubelet.kubeconfig for a real kubelet.
+
+        The kubelet reaches kube-apiserver at the URL ``server``. Its serving certificate is valid for localhost.
+        """
+        return self._credentials.kubelet_files(node, server)
+
     def service_account_token(self, namespace: str, name: str, *, seconds: int = 24 * 3600) -> str:
         """A token through the TokenRequest API, as a pod of that ServiceAccount would get."""
         request = {

@@ -61,6 +61,17 @@ class Credentials:
             self._users[user] = self._kubeconfig(user, credentials)
         return self._users[user]
 
+    def kubelet_files(self, node: str, server: str) -> list[Path]:
+        """Write a kubelet's kubeconfig for the URL ``server`` and its serving certificate, and return the files."""
+        serving = self._authority.server()
+        user = kubeconfig.certificate_user(self._authority.client(f"system:node:{node}", ["system:nodes"]))
+        return [
+            self.ca_path,
+            self._secret("kubelet.crt", serving.certificate),
+            self._secret("kubelet.key", serving.key),
+            kubeconfig.write(self._layout.file("kubelet.kubeconfig"), server, self._authority.pem, user),
+        ]
+
     def token_kubeconfig(self, name: str, token: str, *, in_file: bool) -> Path:
         """A kubeconfig with a bearer token, in the file itself or in one that it refers to."""
         if not in_file:
