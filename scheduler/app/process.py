@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import signal
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from scheduler.app.periodic import relax_collection
 from scheduler.app.service import SchedulerService
@@ -28,7 +28,20 @@ def run_process(settings: Settings) -> int:
     """Run until a signal, a failure or the loss of the lease, and return the exit code. Raises StartError."""
     relax_collection()
     with asyncio.Runner(loop_factory=_loop_factory()) as runner:
+        runner.get_loop().set_exception_handler(_log_loop_error)
         return runner.run(_run(settings))
+
+
+def _log_loop_error(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
+    """Log an error of the event loop, at debug level if uvloop only wrote to a TLS connection that was closed.
+
+    That happens when a handshake completes just as it times out. The connection's user logs the timeout.
+    """
+    error = context.get("exception")
+    if context["message"] == "Fatal error on SSL protocol" and str(error).endswith("the handler is closed"):
+        log.debug("Ignored a write to a closed TLS connection: %s", error)
+    else:
+        loop.default_exception_handler(context)
 
 
 async def _run(settings: Settings) -> int:

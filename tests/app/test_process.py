@@ -77,3 +77,22 @@ def test_a_process_runs_its_service_to_the_end(monkeypatch, caplog, module):
     assert "mind the gap" in caplog.messages
     assert ("Berth was built without a C compiler" in caplog.text) is (module is None)
     assert "SIGTERM: stopping" in caplog.messages
+
+
+@pytest.mark.parametrize(
+    ("message", "error", "logged"),
+    [
+        ("Fatal error on SSL protocol", "unable to perform operation on <TCPTransport>; the handler is closed", False),
+        ("Fatal error on SSL protocol", "something else", True),
+        ("Exception in callback", "the handler is closed", True),
+    ],
+)
+def test_only_a_write_to_a_closed_tls_connection_is_not_logged_as_an_error(monkeypatch, caplog, message, error, logged):
+    async def fail(_settings):
+        asyncio.get_running_loop().call_exception_handler({"message": message, "exception": RuntimeError(error)})
+        return 0
+
+    monkeypatch.setattr(process, "_run", fail)
+    monkeypatch.setattr(process, "relax_collection", lambda: None)
+    assert process.run_process(None) == 0
+    assert any(record.levelname == "ERROR" for record in caplog.records) == logged
