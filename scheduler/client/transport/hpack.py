@@ -68,6 +68,8 @@ def read_head(block: bytes) -> tuple[int, str]:
     digits = next((_digits(value) for name, value in fields if name in _STATUSES), "")
     if len(digits) != 3 or digits[0] == "0":
         raise HeaderError("the response has no status")
+    if int(digits) < _MIN_ERROR_STATUS:
+        return int(digits), ""
     return int(digits), next((_digits(value) for name, value in fields if name == _RETRY_AFTER), "")
 
 
