@@ -49,3 +49,4 @@ jobs:
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: bash .ci/run
       - run: make test-older
+      - run: make e2e-long
