@@ -206,5 +206,4 @@ def add_nodes(control_plane: ControlPlane) -> Iterator[Callable[..., list[str]]]
 def emptied(control_plane: ControlPlane, namespace: str) -> Iterator[str]:
     """A namespace of the test's own whose pods are removed after it, so that no later test's scheduler sees them."""
     yield namespace
-    query = {"kind": "DeleteOptions", "apiVersion": "v1", "gracePeriodSeconds": 0}
-    control_plane.api.request("DELETE", f"/api/v1/namespaces/{namespace}/pods", query)
+    control_plane.api.delete(f"/api/v1/namespaces/{namespace}/pods", grace=0)

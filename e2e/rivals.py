@@ -118,8 +118,7 @@ class Stage:
 
     def clear(self) -> None:
         """Take away the pods and the node."""
-        query = {"kind": "DeleteOptions", "apiVersion": "v1", "gracePeriodSeconds": 0}
-        self.cluster.api.request("DELETE", f"/api/v1/namespaces/{self.namespace}/pods", query)
+        self.cluster.api.delete(f"/api/v1/namespaces/{self.namespace}/pods", grace=0)
         self.cluster.api.delete(f"/api/v1/nodes/{self.node}")
 
     def wait_event(self, name: str, reason: str) -> None:

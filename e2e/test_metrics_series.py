@@ -170,8 +170,7 @@ def told(cluster: ControlPlane, space: str, reason: str) -> int:
 
 def clear(cluster: ControlPlane, space: str) -> None:
     """Take away what a workload has left."""
-    query = {"kind": "DeleteOptions", "apiVersion": "v1", "gracePeriodSeconds": 0}
-    cluster.api.request("DELETE", f"/api/v1/namespaces/{space}/pods", query)
+    cluster.api.delete(f"/api/v1/namespaces/{space}/pods", grace=0)
     for node in cluster.api.list("/api/v1/nodes"):
         cluster.api.delete(f"/api/v1/nodes/{node['metadata']['name']}")
 

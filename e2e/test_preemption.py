@@ -110,7 +110,6 @@ def test_victims_are_told_and_deleted_as_by_kube_scheduler(
     for scheduler, node in zip(("berth", "default-scheduler"), add_nodes(2, cpu="2"), strict=True):
         namespace = control_plane.create_namespace(f"{emptied}-{scheduler}")
         seen[scheduler] = preempt(control_plane, namespace, scheduler, node)
-        query = {"kind": "DeleteOptions", "apiVersion": "v1", "gracePeriodSeconds": 0}
-        control_plane.api.request("DELETE", f"/api/v1/namespaces/{namespace}/pods", query)
+        control_plane.api.delete(f"/api/v1/namespaces/{namespace}/pods", grace=0)
     assert seen["berth"] == seen["default-scheduler"]
     assert seen["berth"]["nominated"]

@@ -176,9 +176,8 @@ class ControlPlane:
 
     def clear(self) -> None:
         """Delete all pods and nodes at once."""
-        now = {"kind": "DeleteOptions", "apiVersion": "v1", "gracePeriodSeconds": 0}
         for namespace in {pod["metadata"]["namespace"] for pod in self.api.list("/api/v1/pods")}:
-            self.api.request("DELETE", f"/api/v1/namespaces/{namespace}/pods", now)
+            self.api.delete(f"/api/v1/namespaces/{namespace}/pods", grace=0)
         self.api.delete("/api/v1/nodes")
 
     # Components

@@ -15,7 +15,6 @@ if TYPE_CHECKING:
 Write = tuple[str, str, dict[str, Any]]
 """An operation, the name of its object and its arguments."""
 
-_AT_ONCE = {"kind": "DeleteOptions", "apiVersion": "v1", "gracePeriodSeconds": 0}
 _MOST_ROUNDS = 12
 _GRACE_ROUNDS = 2
 
@@ -51,7 +50,7 @@ class Lane:
             )
         else:
             self._api.request("DELETE", self._path("podgroups"))
-            self._api.request("DELETE", self._path("pods"), _AT_ONCE)
+            self._api.delete(self._path("pods"), grace=0)
             self._api.request("DELETE", "/api/v1/nodes", parameters={"labelSelector": f"{LANE}={self.name}"})
         self._make = Manifests(self.name, self._cluster.create_namespace(f"{self.name}-{next(self._numbers)}"))
         self._nodes, self._running = 0, []
