@@ -13,13 +13,14 @@ from scheduler.api.objects import Pod
 from scheduler.assembly.build import assemble, connect
 from scheduler.assembly.errors import ManifestError
 from scheduler.assembly.extenders import without_binding
-from scheduler.client.kinds import PODS, UNFINISHED_PODS
+from scheduler.client.kinds import NODES, PODS, REPLICA_SETS, UNFINISHED_PODS
 from scheduler.client.memory import MemoryWriter
 from scheduler.simulate.admission import admitted
 from scheduler.simulate.decisions import ERROR, UNSCHEDULABLE, Decisions, PodDecision, gated_pods, unlogged
 from scheduler.simulate.devices.problems import claim_findings
 from scheduler.simulate.devices.stand_in import DeviceStandIn
 from scheduler.simulate.findings import Finding, FindingKind
+from scheduler.simulate.outcomes import WorkloadOutcome, workload_outcomes
 from scheduler.simulate.pending import with_reasons
 from scheduler.simulate.rollout.budgets import blocked_drains
 from scheduler.simulate.rollout.mirror import JournaledCluster
@@ -178,6 +179,11 @@ class Simulation:
         last = self._decisions.last
         decisions = [*map(self._with_final_outcome, last.items()), *gated_pods(self.scheduler.queue, leaving_out=last)]
         return with_reasons(self.scheduler, decisions) if self._details else decisions
+
+    def workloads(self) -> list[WorkloadOutcome]:
+        """Return the desired and available pods of each workload. Call `run` first."""
+        objects = (*self.cluster.list(NODES), *self.cluster.list(REPLICA_SETS), *self.cluster.list(PODS))
+        return workload_outcomes(World(objects, self._world.workloads))
 
     def _device_findings(self) -> list[Finding]:
         return [*claim_findings(self.cluster, self.foreign), *self.devices.findings()]

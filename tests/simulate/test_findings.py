@@ -5,7 +5,8 @@ from scheduler.simulate.findings import Finding, FindingKind
 
 def test_only_incomplete_changes_are_failures() -> None:
     failures = {kind.value for kind in FindingKind if Finding(kind, "Job a/b", "text").is_failure}
-    assert failures == {"NotCreated", "StuckRollout", "BlockedDrain", "NoScheduler"}
+    assert {kind.value for kind in FindingKind} - failures == {"NotSimulated", "Note"}
+    assert Finding(FindingKind.NOT_SIMULATED, "Widget a/b", "text", hides_pods=True).is_failure
 
 
 def test_text_names_the_subject() -> None:
