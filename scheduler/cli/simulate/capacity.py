@@ -22,7 +22,7 @@ _MAX_NODES_SHOWN: Final = 10
 
 def print_filling(output: str, filling: Filling, changes: Sequence[str], findings: Sequence[Finding] = ()) -> None:
     """Print a capacity estimate in the format that `-o` selects."""
-    if output in ("json", "yaml"):
+    if output not in ("table", "wide"):
         print_structured(output, filling, changes, findings)
     else:
         _table(filling, changes, wide=output == "wide")

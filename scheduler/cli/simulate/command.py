@@ -127,7 +127,7 @@ def _run_placement(
     """Schedule the pending pods. Return a function that prints the result, and the exit status."""
     from msgspec.structs import replace
 
-    from scheduler.cli.simulate.output import OUTPUTS, Outcome
+    from scheduler.cli.simulate.output import OUTPUTS, STRUCTURED, WITHOUT_SCORES, Outcome
     from scheduler.cli.suggested_commands import for_selected_cluster
     from scheduler.simulate.expectation import differences, read_expectation
 
@@ -137,7 +137,7 @@ def _run_placement(
     simulation = setting.of_world(
         world,
         configs[0],
-        details=namespace.output != "table",
+        details=namespace.output not in WITHOUT_SCORES,
         observe=report.add if report is not None else None,
     )
     run = simulation.run(lambda done, total: progress("scheduling", done, total))
@@ -148,7 +148,8 @@ def _run_placement(
     notes = [*changes, *map(str, checks.findings)]
     version = setting.manifests.cluster_version
     html = report.document(simulation, decisions, notes, version=version).html if report is not None else b""
-    outcome = Outcome(decisions, changes, html, simulation.volcano, checks.findings)
+    workloads = simulation.workloads() if namespace.output in STRUCTURED else None
+    outcome = Outcome(decisions, changes, html, simulation.volcano, checks.findings, workloads)
     unexpected = differences(expected, decisions) if expected is not None else []
     setting.manifests.notes += unexpected
     status = FAILED if unexpected else checks.status()

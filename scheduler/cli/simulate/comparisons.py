@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from scheduler.cli.simulate.findings import print_structured
 from scheduler.cli.simulate.groups import comparison_parts
+from scheduler.cli.simulate.output import STRUCTURED
 from scheduler.explain.text.grid import Grid, Part, Styled, show
 
 if TYPE_CHECKING:
@@ -24,7 +25,7 @@ def print_comparison(
     output: str, comparison: Comparison, changes: Sequence[str], findings: Sequence[Finding] = ()
 ) -> None:
     """Print a comparison in the format that `-o` selects."""
-    if output in ("json", "yaml"):
+    if output in STRUCTURED:
         print_structured(output, comparison, changes, findings)
     else:
         _table(comparison, changes, wide=output == "wide")

@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from scheduler.cli import structured
-from scheduler.cli.simulate.decisions_json import json_texts
+from scheduler.cli.simulate.decisions_json import compact_texts, json_texts
 from scheduler.cli.simulate.findings import preamble
 from scheduler.explain.text import table, whynot
 from scheduler.explain.text.grid import Part, Styled, show
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Mapping, Sequence
     from typing import BinaryIO, TextIO
 
     from scheduler.simulate.decisions import PodDecision
@@ -27,9 +27,19 @@ def print_json(
     changes: Sequence[str] = (),
     volcano: GroupReport | None = None,
     findings: Sequence[Finding] = (),
+    *,
+    summary: Mapping[str, object] | None = None,
+    compact: bool = False,
 ) -> None:
-    """Write all decisions with full details as JSON, ending with a newline. Empty `changes` are omitted."""
-    stream.writelines(json_texts(decisions, changes, _value, volcano, findings))
+    """Write the decisions as JSON, ending with a newline. `summary` has the first keys. Empty `changes` are omitted.
+
+    `compact` writes one line per decision, without its per-node details.
+    """
+    if compact:
+        header = _header(summary, changes, volcano, findings)
+        stream.writelines(compact_texts({**header, "decisions": list(map(_result, decisions))}))
+    else:
+        stream.writelines(json_texts(decisions, changes, _value, volcano, findings, summary=summary))
 
 
 def as_yaml(
@@ -37,12 +47,25 @@ def as_yaml(
     changes: Sequence[str] = (),
     volcano: GroupReport | None = None,
     findings: Sequence[Finding] = (),
+    *,
+    summary: Mapping[str, object] | None = None,
 ) -> str:
     """Return the document of `print_json` as YAML."""
-    header = preamble(changes, findings)
+    header = _header(summary, changes, volcano, findings)
+    return structured.as_yaml({**header, "decisions": [_value(decision) for decision in decisions]})
+
+
+def _header(
+    summary: Mapping[str, object] | None,
+    changes: Sequence[str],
+    volcano: GroupReport | None,
+    findings: Sequence[Finding],
+) -> dict[str, Any]:
+    """Return the keys that precede `decisions`."""
+    header = {**(summary or {}), **preamble(changes, findings)}
     if volcano is not None:
         header["volcano"] = msgspec.json.decode(msgspec.json.encode(volcano))
-    return structured.as_yaml({**header, "decisions": [_value(decision) for decision in decisions]})
+    return header
 
 
 def print_changes(changes: Sequence[str], stream: TextIO) -> None:
@@ -76,6 +99,11 @@ def _value(decision: PodDecision) -> dict[str, Any]:
     details.pop("message", None)
     if decision.why_not is not None:
         details["whyNot"] = msgspec.to_builtins(decision.why_not)
+    return _result(decision) | details
+
+
+def _result(decision: PodDecision) -> dict[str, Any]:
+    """Return the fields of a decision that every structured format has."""
     return {
         "pod": decision.pod,
         "node": decision.node,
@@ -83,5 +111,4 @@ def _value(decision: PodDecision) -> dict[str, Any]:
         "message": decision.message,
         "nominatedNode": decision.nominated_node,
         "victims": list(decision.victims),
-        **details,
     }

@@ -30,13 +30,17 @@ def json_texts(
     value: Callable[[PodDecision], dict[str, Any]],
     volcano: GroupReport | None = None,
     findings: Sequence[Finding] = (),
+    *,
+    summary: Mapping[str, object] | None = None,
 ) -> Iterator[bytes]:
-    """Yield the JSON document in chunks: any changes, findings and Volcano report, then the decisions.
+    """Yield the JSON document in chunks: `summary`'s keys, any changes, findings and Volcano report, the decisions.
 
     `value` converts a decision to plain dicts and lists, with the nodes in `feasible` and `infeasible`.
     """
     writer = _Writer(value)
     yield b"{\n"
+    for key, item in (summary or {}).items():
+        yield b'%s"%s": %s,\n' % (_INDENT, key.encode(), _text(item, _INDENT))
     if changes:
         yield b'%s"changes": %s,\n' % (_INDENT, _text(list(changes), _INDENT))
     if findings:
@@ -50,6 +54,20 @@ def json_texts(
         yield from writer.decision(decision)
         separator = b",\n"
     yield b"\n%s]\n}\n" % _INDENT if decisions else b"]\n}\n"
+
+
+def compact_texts(document: Mapping[str, object]) -> Iterator[bytes]:
+    """Yield a JSON object in chunks, with one line for each key and for each item of a list."""
+    separator = b"{\n"
+    for key, value in document.items():
+        yield b'%s%s"%s": ' % (separator, _INDENT, key.encode())
+        if value and isinstance(value, list):
+            lines = b",\n".join(_DECISION + msgspec.json.encode(item) for item in value)
+            yield b"[\n%s\n%s]" % (lines, _INDENT)
+        else:
+            yield msgspec.json.encode(value)
+        separator = b",\n"
+    yield b"\n}\n"
 
 
 class _Writer:

@@ -216,7 +216,8 @@ def _add_output(group: argparse._ArgumentGroup) -> None:
         "--output",
         default="table",
         choices=tuple(OUTPUTS),
-        help="table (default), wide (with scores and reasons), json or yaml (all data), html (web UI in one file)",
+        help="table (default), wide (with scores and reasons), json or yaml (all data), compact-json (without "
+        "per-node scores and reasons), html (web UI in one file)",
     )
     group.add_argument(
         "--fail-on",
@@ -231,5 +232,5 @@ def _add_output(group: argparse._ArgumentGroup) -> None:
         "--expect",
         default="",
         metavar="FILE.json",
-        help="exit with 1 if placements differ from this earlier -o json output",
+        help="exit with 1 if placements differ from this earlier -o json or -o compact-json output",
     )

@@ -13,6 +13,13 @@ if TYPE_CHECKING:
     from scheduler.simulate.decisions import PodDecision
     from scheduler.simulate.findings import Finding
     from scheduler.simulate.group_report import GroupReport
+    from scheduler.simulate.outcomes import WorkloadOutcome
+
+COMPACT_JSON: Final = "compact-json"
+STRUCTURED: Final = ("json", COMPACT_JSON, "yaml")
+"""The formats for programs to read."""
+WITHOUT_SCORES: Final = ("table", COMPACT_JSON)
+"""The formats for which a simulation records no per-node details."""
 
 
 class Outcome(msgspec.Struct, frozen=True):
@@ -23,6 +30,13 @@ class Outcome(msgspec.Struct, frozen=True):
     html: bytes = b""
     volcano: GroupReport | None = None
     findings: Sequence[Finding] = ()
+    workloads: list[WorkloadOutcome] | None = None
+    """None if they were not counted, because the format does not show them."""
+
+    @property
+    def summary(self) -> dict[str, object]:
+        """The first keys of the structured formats."""
+        return {} if self.workloads is None else {"workloads": self.workloads}
 
 
 def _table(outcome: Outcome, *, wide: bool = False) -> None:
@@ -44,18 +58,24 @@ def _wide(outcome: Outcome) -> None:
     _table(outcome, wide=True)
 
 
-def _json(outcome: Outcome) -> None:
+def _json(outcome: Outcome, *, compact: bool = False) -> None:
     from scheduler.cli.simulate import decisions as printing
 
     sys.stdout.flush()
-    printing.print_json(outcome.decisions, sys.stdout.buffer, outcome.changes, outcome.volcano, outcome.findings)
+    header = outcome.changes, outcome.volcano, outcome.findings
+    printing.print_json(outcome.decisions, sys.stdout.buffer, *header, summary=outcome.summary, compact=compact)
     sys.stdout.buffer.flush()
+
+
+def _compact_json(outcome: Outcome) -> None:
+    _json(outcome, compact=True)
 
 
 def _yaml(outcome: Outcome) -> None:
     from scheduler.cli.simulate import decisions as printing
 
-    sys.stdout.write(printing.as_yaml(outcome.decisions, outcome.changes, outcome.volcano, outcome.findings))
+    header = outcome.changes, outcome.volcano, outcome.findings
+    sys.stdout.write(printing.as_yaml(outcome.decisions, *header, summary=outcome.summary))
 
 
 def _html(outcome: Outcome) -> None:
@@ -70,6 +90,7 @@ OUTPUTS: Final[Mapping[str, Callable[[Outcome], None]]] = {
     "table": _table,
     "wide": _wide,
     "json": _json,
+    COMPACT_JSON: _compact_json,
     "yaml": _yaml,
     "html": _html,
 }

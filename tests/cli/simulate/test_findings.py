@@ -18,7 +18,7 @@ def flags(run: Run) -> list[str]:
     return ["-f", str(run.directory), "--fail-on", "not-simulated"]
 
 
-@pytest.mark.parametrize("output", ["table", "json", "yaml"])
+@pytest.mark.parametrize("output", ["table", "json", "compact-json", "yaml"])
 @pytest.mark.parametrize("mode", [[], ["--compare", "--cordon", "n1"], ["--fill", "{}/shop/app.yaml"]])
 def test_every_mode_shows_findings(run: Run, flags: list[str], mode: list[str], output: str) -> None:
     assert run(*flags, *(word.format(run.directory) for word in mode), "-o", output) == 1

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import json
+from unittest.mock import Mock
 
 import pytest
 import yaml
 
 from scheduler.cli.main import build_parser
-from scheduler.cli.simulate.output import OUTPUTS, Outcome
+from scheduler.cli.simulate.output import OUTPUTS, STRUCTURED, Outcome
+from scheduler.explain.record import record
+from tests.cli.runs import DEPLOYMENT, Run, small_cluster
 from tests.cli.simulate.test_decisions import DECISIONS
 
 
@@ -57,3 +60,43 @@ def test_writes_html_unchanged_and_its_size_to_standard_error(capfdbinary) -> No
     out, err = capfdbinary.readouterr()
     assert out == b"<html>\xc3\xa9</html>"
     assert err == b"Wrote a report of 2 pods, 0.0 MB: open it in a browser.\n"
+
+
+@pytest.fixture
+def shop(run: Run) -> list[str]:
+    """The flags of a Deployment whose third replica does not fit."""
+    return ["-f", run.write("cluster.yaml", small_cluster(1, cpu=5)), "-f", run.write("app.yaml", DEPLOYMENT)]
+
+
+@pytest.mark.parametrize("form", STRUCTURED)
+def test_structured_output_counts_the_pods_of_each_workload(run: Run, shop: list[str], form: str) -> None:
+    assert run(*shop, "-o", form) == 0
+    workloads = yaml.safe_load(run.out)["workloads"]
+    assert workloads == [{"workload": "Deployment default/shop", "desired": 3, "available": 2}]
+
+
+def test_compact_json_is_the_full_form_without_details(run: Run, shop: list[str]) -> None:
+    run(*shop, "--cordon", "n1", "--uncordon", "n1", "-o", "json")
+    full = json.loads(run.out)
+    run(*shop, "--cordon", "n1", "--uncordon", "n1", "-o", "compact-json")
+    kept = ("pod", "node", "status", "message", "nominatedNode", "victims")
+    decisions = [{key: decision[key] for key in kept} for decision in full["decisions"]]
+    assert json.loads(run.out) == full | {"decisions": decisions}
+    assert [json.loads(line.rstrip(",")) for line in run.out.splitlines() if '"pod"' in line] == decisions
+
+
+@pytest.mark.parametrize(("form", "recorded"), [("compact-json", False), ("table", False), ("json", True)])
+def test_scores_are_recorded_only_if_shown(
+    run: Run, shop: list[str], form: str, monkeypatch: pytest.MonkeyPatch, *, recorded: bool
+) -> None:
+    spy = Mock(wraps=record)
+    monkeypatch.setattr("scheduler.simulate.decisions.record", spy)
+    assert run(*shop, "-o", form) == 0
+    assert spy.called == recorded
+
+
+def test_expect_reads_compact_json(run: Run, shop: list[str]) -> None:
+    run(*shop, "-o", "compact-json")
+    expected = run.write("expected.json", run.out)
+    assert run(*shop, "--expect", expected) == 0
+    assert run(*shop, "--expect", expected, "--cordon", "n1") == 1
