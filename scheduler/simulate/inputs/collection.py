@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 from collections import Counter
-from typing import TYPE_CHECKING, Any, Final, TypeAlias
+from typing import TYPE_CHECKING, Any, TypeAlias
 
 from scheduler.api.meta import Model
-from scheduler.api.objects import Node, Pod, PriorityClass
-from scheduler.api.resources import CustomObject, resource_of
+from scheduler.api.resources import resource_of
 from scheduler.assembly.errors import ManifestError
 from scheduler.escaping import escape_line
-from scheduler.simulate.admission.apply import applied_over, is_stored
+from scheduler.simulate.admission.apply import applied_over
 from scheduler.simulate.controllers.apply import apply_workload
 from scheduler.simulate.devices.claims import changes_requests
 from scheduler.simulate.findings import Finding, FindingKind
+from scheduler.simulate.inputs.baseline import CLUSTER, entries_before
 from scheduler.simulate.inputs.decoding import decode_declared
 from scheduler.simulate.inputs.directories import KUSTOMIZATION
 from scheduler.simulate.inputs.unknown_kinds import effect_of, unknown_kind_findings
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from scheduler.simulate.snapshot.archive import About
     from scheduler.simulate.workloads import Workload
 
-CLUSTER: Final = "the cluster"
+__all__ = ["CLUSTER", "Manifests"]
 
 
 class Manifests:
@@ -163,48 +163,21 @@ class Manifests:
                 self.findings.append(Finding(FindingKind.NOT_SIMULATED, source, message))
 
     def baseline(self, *, has_change: bool) -> Manifests:
-        """Return the input as it was before the change. `has_change` is whether flags make a change.
-
-        The baseline is the first input with nodes, plus the other inputs' objects that come from a cluster, except
-        workloads. If the only input is one file, its new objects are the change. So are a directory's new pods and
-        workloads.
-        """
-        base = next((source for source, _, item in self._added if isinstance(item, Node)), None)
-        is_alone = not has_change and all(source == base != CLUSTER for source, _, _ in self._added)
-        is_whole = not is_alone or base in self.snapshots
+        """Return the input as it was before the change. `has_change` is whether flags make a change."""
         before = Manifests()
-        for source, place, item in self._added:
-            in_base = source == CLUSTER or (source == base and is_whole)
-            if (is_alone or source in self.directories) and _is_new_pod_or_workload(item):
-                continue
+        for source, place, item in entries_before(self, self._added, has_change=has_change):
             if source != before._input:
                 before.begin(source)
             if not isinstance(item, Model):
-                if in_base and item.key not in before.workloads:
+                if item.key not in before.workloads:
                     before.add_workload(item)
-            elif _key(item) not in before._objects and (in_base or _existed(item)):
+            elif _key(item) not in before._objects:
                 before.add(place, item)
         return before
 
     def place_of(self, item: Model) -> str:
         """Return where the object of this kind and name was read, or "" if it is not in the input."""
         return self._places.get(_key(item), "")
-
-
-def _is_new_pod_or_workload(item: Any) -> bool:
-    """Return whether the item is a pod or workload that no API server has stored."""
-    if isinstance(item, Model):
-        return isinstance(item, Pod) and not is_stored(item)
-    return not item.stored
-
-
-def _existed(item: Any) -> bool:
-    """Return whether an object is evidently part of the cluster already."""
-    if isinstance(item, Pod):
-        return bool(item.spec.node_name or item.status.phase)
-    if isinstance(item, Node | PriorityClass):  # the stored pods refer to them
-        return True
-    return bool(item.metadata.creation_timestamp) and not isinstance(item, CustomObject)
 
 
 _Key: TypeAlias = "tuple[type[Model], str, str]"
