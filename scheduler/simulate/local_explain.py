@@ -40,7 +40,9 @@ def evaluate_here(objects: Iterable[Model], namespace: str, name: str, *, asked:
         )
     evaluation = Evaluator(scheduler).explain(pod)
     if pod.group:
-        note = f"{ALONE}; see the conditions of PodGroup {pod.namespace}/{pod.group}"
+        # ALONE comes first, because the explanation recognizes a group's member by that prefix.
+        hint = f"see the conditions of PodGroup {pod.namespace}/{pod.group}"
+        note = "; ".join(filter(None, (ALONE, evaluation.decision.incomplete, hint)))
         evaluation = replace(evaluation, decision=replace(evaluation.decision, incomplete=note))
     # The pod's queue history comes from this simulation, not from the real cluster, so drop it.
     view = replace(pod_view(scheduler, None, namespace, name), history=(), added="", queue="")

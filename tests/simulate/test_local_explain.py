@@ -3,7 +3,11 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
+from scheduler.api.objects import PodSchedulingGroup
+from scheduler.explain.evaluate import Evaluator
+from scheduler.explain.places import ALONE
 from scheduler.simulate.inputs.manifests import ManifestError
 from scheduler.simulate.local_explain import evaluate_here
 from tests.builders import node, pod
@@ -32,6 +36,21 @@ def test_evaluates_a_bound_pod_as_if_pending():
 def test_explains_an_unschedulable_pod():
     found = evaluate_here([*NODES, pod("p").cpu("9").build()], "default", "p")
     assert found.evaluation.decision.summary.message.startswith("0/2 nodes are available: 2 Insufficient cpu.")
+
+
+def test_the_note_on_a_group_member_keeps_the_other_notes(monkeypatch):
+    plain = pod("p").build()
+    member = replace(plain, spec=replace(plain.spec, scheduling_group=PodSchedulingGroup(pod_group_name="g")))
+    hint = "see the conditions of PodGroup default/g"
+    assert evaluate_here([*NODES, member], "default", "p").evaluation.decision.incomplete == f"{ALONE}; {hint}"
+    explain = Evaluator.explain
+
+    def with_note(self, info):
+        evaluation = explain(self, info)
+        return replace(evaluation, decision=evaluation.decision.noting("a note"))
+
+    monkeypatch.setattr(Evaluator, "explain", with_note)
+    assert evaluate_here([*NODES, member], "default", "p").evaluation.decision.incomplete == f"{ALONE}; a note; {hint}"
 
 
 def test_an_unknown_pod_is_an_error():
