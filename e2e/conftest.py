@@ -33,6 +33,7 @@ _NEEDS = {
     "kubectl": ("kubectl",),
     "complete_cluster": (*tools.CONTROL_PLANE, "kubectl"),
     "gang_cluster": ("etcd", "kube-apiserver"),
+    "operator_cluster": ("etcd", "kube-apiserver"),
     "chaos_programs": ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"),
     "device_cluster": ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"),
     "volcano_cluster": ("etcd", "kube-apiserver"),

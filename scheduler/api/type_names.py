@@ -44,7 +44,22 @@ TYPES: Final = (
     CRON_JOB,
     ObjectType("Job", "batch.volcano.sh", ("vcjob", "vj"), "v1alpha1"),
 )
-NAMES: Final = tuple(dict.fromkeys(name for one in TYPES for name in (one.singular, *one.short_names)))
+OPERATOR_TYPES: Final = (
+    ObjectType("JobSet", "jobset.x-k8s.io", ("js",), "v1alpha2"),
+    ObjectType("LeaderWorkerSet", "leaderworkerset.x-k8s.io", ("lws",)),
+    ObjectType("RayCluster", "ray.io"),
+    ObjectType("RayJob", "ray.io"),
+    ObjectType("PyTorchJob", "kubeflow.org"),
+    ObjectType("TrainJob", "trainer.kubeflow.org", (), "v1alpha1"),
+    ObjectType("MPIJob", "kubeflow.org", (), "v2beta1"),
+    ObjectType("SparkApplication", "sparkoperator.k8s.io", ("sparkapp",), "v1beta2"),
+    ObjectType("Rollout", "argoproj.io", ("ro",), "v1alpha1"),
+    ObjectType("CronJob", "batch.volcano.sh", ("cronvcjob", "cronvj"), "v1alpha1"),
+)
+"""Workload types that help and completion offer. Like any other custom type, they are looked up in the cluster."""
+NAMES: Final = tuple(
+    dict.fromkeys(name for one in (*TYPES, *OPERATOR_TYPES) for name in (one.singular, *one.short_names))
+)
 
 
 def find_type(text: str) -> ObjectType | None:

@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     from scheduler.explain.views import Decision, Evaluation, NodeComparison, PodView
     from scheduler.remote.api_client import DecisionsClient
 
+_TYPES: Final = f"{', '.join(NAMES)}, or another custom resource that owns pods"
 _EPILOG: Final = """\
 examples:
   berth explain pod web-1 -n shop                compare its node with the runner-up
@@ -32,6 +33,7 @@ examples:
   berth explain pod web-1 --attempt 4711 -o json one recorded attempt in full
   berth explain pod web-1 --from-cluster         evaluate locally, without a running scheduler
   berth explain deploy/web -n shop               a workload's pending pod, or else its newest
+  berth explain jobset/train -n ml               the same for any custom resource that owns pods
   berth explain podgroup train -n ml             why a Volcano gang waits, and what would admit it
   berth explain pg train -f jobs/                the same from files, without a cluster
   berth explain node c2                          the pods on a node
@@ -56,7 +58,7 @@ def add_parser(subparsers: SubParsers) -> None:
         description="Ask the running scheduler what it decided, and why.",
         epilog=_EPILOG + "\n" + PERMISSIONS,
     )
-    kind = parser.add_argument("kind", metavar="TYPE[/NAME]", help=f"what to explain: {', '.join(NAMES)}")
+    kind = parser.add_argument("kind", metavar="TYPE[/NAME]", help=f"what to explain: {_TYPES}")
     vars(kind)["completer"] = lambda **_: NAMES
     # With nargs="?", argparse would reject `explain pod -n shop NAME`.
     name = parser.add_argument("name", metavar="NAME", help="object name or NAMESPACE/NAME; omit it after TYPE/NAME")
@@ -81,12 +83,10 @@ def main(namespace: argparse.Namespace) -> int:
     """Run the command and return its exit status."""
     word, slash, name = namespace.kind.partition("/")
     kind = find_type(word)
-    if kind is None:
-        return complain(f"cannot explain type {word!r}: use one of {', '.join(NAMES)}")
     name = name if slash else namespace.name or ""
     if (slash and namespace.name) or name.count("/") > 1 or not all(name.split("/")):
         return complain(f"name one object: explain {word} NAME, or explain {word}/NAME")
-    namespace.kind, namespace.name = kind.singular, name
+    namespace.kind, namespace.name = kind.singular if kind else word, name
     if problem := _flag_conflict(namespace):
         return complain(problem)
     if kind == NODE:
@@ -133,17 +133,19 @@ async def _explain_node(namespace: argparse.Namespace) -> int:
     return OK
 
 
-async def _explain_pod(namespace: argparse.Namespace, kind: ObjectType) -> int:
+async def _explain_pod(namespace: argparse.Namespace, kind: ObjectType | None) -> int:
+    """Explain a pod, or one of a workload's pods. Without `kind`, the type is looked up in the cluster."""
     from scheduler.cli.remote import asking, connection_of
-    from scheduler.client.transport.session import Session
+    from scheduler.remote.custom_workloads import UnknownTypeError
     from scheduler.remote.leader import NoSchedulerError
-    from scheduler.remote.workloads import choose_pod
 
     connection = await connection_of(namespace)
     pod_namespace, name = _namespace_and_name(namespace, connection)
     if kind != POD:
-        async with Session(connection, qps=0) as session:
-            name, summary = await choose_pod(session, kind, pod_namespace, name)
+        try:
+            name, summary = await _choose_pod(connection, kind or namespace.kind, pod_namespace, name)
+        except UnknownTypeError as exc:
+            return complain(f"cannot explain type {namespace.kind!r}: {exc}; berth explain --help lists the types")
         note(f"{summary}. Explaining pod/{name}.")
     if namespace.from_cluster:
         return _print(namespace, await _evaluate_locally(namespace, pod_namespace, name))
@@ -156,6 +158,17 @@ async def _explain_pod(namespace: argparse.Namespace, kind: ObjectType) -> int:
         print(f"{escape_message(str(exc))}\n{groups.LOCAL_NOTICE}", file=sys.stderr)
         explanation = await _evaluate_locally(namespace, pod_namespace, name)
     return _print(namespace, explanation)
+
+
+async def _choose_pod(connection: Connection, kind: ObjectType | str, namespace: str, name: str) -> tuple[str, str]:
+    from scheduler.client.transport.session import Session
+    from scheduler.remote.custom_workloads import find_resource
+    from scheduler.remote.workloads import choose_custom_pod, choose_pod
+
+    async with Session(connection, qps=0) as session:
+        if isinstance(kind, str):
+            return await choose_custom_pod(session, await find_resource(session, kind), namespace, name)
+        return await choose_pod(session, kind, namespace, name)
 
 
 def _namespace_and_name(namespace: argparse.Namespace, connection: Connection | None) -> tuple[str, str]:

@@ -228,7 +228,7 @@ def test_kubectl_forms_name_a_pod(scheduler, capsys, line):
     assert capsys.readouterr().out.startswith("shop/web-1 is on a")
 
 
-@pytest.mark.parametrize("line", ["pod", "pod/", "pod/a b", "pod a/b/c", "deploy /a", "svc/a"])
+@pytest.mark.parametrize("line", ["pod", "pod/", "pod/a b", "pod a/b/c", "deploy /a"])
 def test_a_malformed_target_is_rejected(scheduler, capsys, line):
     assert main(["explain", *line.split()]) == 2
-    assert ("cannot explain type 'svc'" if "svc" in line else "name one object") in capsys.readouterr().err
+    assert "name one object" in capsys.readouterr().err
