@@ -15,6 +15,7 @@ from scheduler.config.features import FeatureGates
 from scheduler.config.load import load_config
 from scheduler.config.types import API_VERSION, KIND
 from scheduler.cycle.self_check import check
+from scheduler.simulate.devices.allocated import with_devices
 from scheduler.simulate.inputs.declared import extra_kinds
 from scheduler.simulate.inputs.ignored_groups import ignored_groups
 from scheduler.simulate.inputs.manifests import Manifests, add_document, read_manifests
@@ -30,6 +31,7 @@ if TYPE_CHECKING:
     from scheduler.simulate.decisions import PodDecision
     from scheduler.simulate.findings import Finding
     from scheduler.simulate.group_report import GroupReport
+    from scheduler.simulate.outcomes import WorkloadOutcome
 
 _Input = str | os.PathLike[str] | dict[str, Any]
 
@@ -40,6 +42,8 @@ class SimulationResult(dict[str, "PodDecision"]):
     volcano: GroupReport | None = None
     findings: tuple[Finding, ...] = ()
     """Findings such as unsimulated input, rejected pods and stuck rollouts."""
+    workloads: tuple[WorkloadOutcome, ...] = ()
+    """The desired and available pods of each workload."""
 
 
 def simulate(
@@ -103,7 +107,9 @@ def simulate(
             world=world,
             checked=check if self_check else None,
         )
-        result = SimulationResult({decision.pod: decision for decision in await simulation.run()})
+        decisions = with_devices(simulation.cluster, await simulation.run())
+        result = SimulationResult({decision.pod: decision for decision in decisions})
+        result.workloads = tuple(simulation.workloads())
         result.volcano = simulation.volcano
         result.findings = tuple(dict.fromkeys([*inputs.findings, *world.findings, *simulation.findings]))
         return result

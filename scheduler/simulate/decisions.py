@@ -30,6 +30,16 @@ ERROR: Final = "Error"
 EVICTED: Final = "Evicted"
 
 
+class AllocatedDevice(msgspec.Struct, frozen=True):
+    """A device that a pod got, for a request of a ResourceClaim in the pod's namespace."""
+
+    claim: str
+    request: str
+    driver: str
+    pool: str
+    device: str
+
+
 class PodDecision(msgspec.Struct, frozen=True, kw_only=True):
     """The outcome for one pod ("namespace/name"). `record` has the details, if they were requested.
 
@@ -45,6 +55,8 @@ class PodDecision(msgspec.Struct, frozen=True, kw_only=True):
     victims: tuple[str, ...] = ()
     record: DecisionRecord
     why_not: WhyNot | None = None
+    devices: tuple[AllocatedDevice, ...] = ()
+    """Set by `devices.allocated.with_devices`."""
 
 
 class Decisions:

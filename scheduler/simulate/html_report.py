@@ -19,6 +19,8 @@ from scheduler.explain.pod_view import SCHEDULED as PLACED
 from scheduler.explain.views import Decision, Evaluation, PodView, Summary, SummaryPage
 from scheduler.server.page.document import Document, packed, report, unpacked
 from scheduler.simulate.decisions import SCHEDULED, UNSCHEDULABLE
+from scheduler.simulate.report_summary import ReportSummary, summarize
+from scheduler.simulate.verdict import counted
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -77,10 +79,12 @@ class Report:
         notes: Sequence[str] = (),
         *,
         version: ClusterVersion | None = None,
+        summary: ReportSummary | None = None,
     ) -> Document:
-        """Build the report from the pods' final `decisions`. `notes` are shown at the top.
+        """Build the report from the pods' final `decisions`.
 
-        `version` is the version of the live cluster that was simulated, if any.
+        It opens with `summary`, by default that of the simulation's own findings, and `notes`. `version` is the version
+        of the live cluster that was simulated, if any.
         """
         decisions = list(decisions)
         self._apply_final_results(decisions)
@@ -88,8 +92,9 @@ class Report:
         cluster_overview = overview(scheduler, None, leader=True, started=now, now=now)
         if version is not None:
             cluster_overview = version.added_to(cluster_overview)
-        counts = Counter(summary.result for summary in self._summaries)
+        counts = Counter(attempt.result for attempt in self._summaries)
         answers: dict[str, Any] = {
+            "summary": summary or summarize(decisions, simulation.findings, simulation.workloads()),
             "overview": replace(cluster_overview, counts=counts, records=len(self)),
             "pending": _without_times(pending_view(scheduler, now)),
             "nodes": nodes_view(scheduler.state, now),
@@ -101,7 +106,7 @@ class Report:
             if decision.why_not is not None:
                 answers[f"pods/{decision.pod}/evaluation"] = _evaluation(decision, now)
         self._answers |= {path: packed(_encode(answer)) for path, answer in answers.items()}
-        title = f"simulation of {_counted(len(decisions), 'pod')}"
+        title = f"simulation of {counted(len(decisions), 'pod')}"
         return report(title, self._answers, notes=notes)
 
     def _store(self, view: Decision) -> None:
@@ -192,7 +197,3 @@ def _evaluation(decision: PodDecision, now: float) -> Evaluation:
     time_ = format_time(now)
     summary = Summary(id=0, time=time_, pod=decision.pod, result=decision.status, message=decision.message)
     return Evaluation(time=time_, decision=Decision(summary=summary), why_not=decision.why_not)
-
-
-def _counted(count: int, noun: str) -> str:
-    return f"{count:,} {noun}" if count == 1 else f"{count:,} {noun}s"

@@ -15,15 +15,22 @@ if TYPE_CHECKING:
 
     from scheduler.simulate.capacity import Filling, Reason, Room
     from scheduler.simulate.findings import Finding
+    from scheduler.simulate.verdict import Verdict
 
 _MAX_NODES_SHOWN: Final = 10
 """The number of nodes in the table. Wide and JSON output list all of them."""
 
 
-def print_filling(output: str, filling: Filling, changes: Sequence[str], findings: Sequence[Finding] = ()) -> None:
+def print_filling(
+    output: str,
+    filling: Filling,
+    changes: Sequence[str],
+    findings: Sequence[Finding] = (),
+    verdict: Verdict | None = None,
+) -> None:
     """Print a capacity estimate in the format that `-o` selects."""
     if output not in ("table", "wide"):
-        print_structured(output, filling, changes, findings)
+        print_structured(output, filling, changes, findings, verdict)
     else:
         _table(filling, changes, wide=output == "wide")
 

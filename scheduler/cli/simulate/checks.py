@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from scheduler.api.conditions import is_terminal
 from scheduler.assembly.configuration import NAME
-from scheduler.cli.errors import FAILED, OK
+from scheduler.cli.simulate.conditions import exit_status, fail_on_results
 from scheduler.cli.simulate.inputs import base_world, compares, read_config
 from scheduler.config.types import DEFAULT_SCHEDULER_NAME
 from scheduler.simulate.failures import Failures
@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     from scheduler.cli.simulate.variants import Setting
     from scheduler.simulate.decisions import PodDecision
     from scheduler.simulate.simulation import Simulation
+    from scheduler.simulate.verdict import CheckResult
     from scheduler.simulate.world import World
 
 
@@ -33,8 +34,9 @@ class Checks:
         self._setting = setting
         self._first = first
         self._sides: list[list[Finding]] = []
-        self._failures: list[Failures] = []
-        self._preempted = False
+        self.failures: list[Failures] = []
+        """The failures of each side."""
+        self._victims: list[str] = []
 
     @property
     def findings(self) -> list[Finding]:
@@ -53,9 +55,10 @@ class Checks:
         if self._first.takes_all:
             findings += self._adopted(world)
         self._sides.append(findings)
-        self._failures.append(Failures.of(decisions, findings))
+        self.failures.append(Failures.of(decisions, findings))
         groups = simulation.volcano
-        self._preempted |= any(decision.victims for decision in decisions) or bool(groups and groups.evictions)
+        self._victims += [victim for decision in decisions for victim in decision.victims]
+        self._victims += [each.pod for each in groups.evictions] if groups else []
 
     def extend(self, findings: Sequence[Finding]) -> None:
         """Add findings on the copies of `--fill`, which do not count as pending."""
@@ -63,16 +66,20 @@ class Checks:
 
     def status(self, *, moved: bool = False) -> int:
         """Return the exit status that `--fail-on` requires."""
+        return exit_status(self.results(moved=int(moved)))
+
+    def results(self, *, moved: int = 0) -> list[CheckResult]:
+        """Evaluate each `--fail-on`. `moved` is the number of pods that differ in a comparison."""
         fail_on = self._setting.namespace.fail_on
-        pending = any(failures.subjects for failures in self._failures)
-        happened = {
-            "pending": pending,
-            "new-pending": pending and "new-pending" in fail_on and self._has_new_failures(),
-            "not-simulated": any(finding.kind is FindingKind.NOT_SIMULATED for finding in self.findings),
-            "preemption": self._preempted,
-            "moved": moved,
-        }
-        return FAILED if any(happened[name] for name in fail_on) else OK
+        needs_baseline = "new-pending" in fail_on and any(failures.subjects for failures in self.failures)
+        return fail_on_results(
+            fail_on,
+            failures=self.failures,
+            new_failures=self._new_failures() if needs_baseline else (),
+            findings=self.findings,
+            victims=list(dict.fromkeys(self._victims)),
+            moved=moved,
+        )
 
     def _adopted(self, world: World) -> list[Finding]:
         """Report the unknown or misspelt scheduler names whose pods the default profile scheduled."""
@@ -99,16 +106,14 @@ class Checks:
                 findings.append(Finding(FindingKind.NO_SCHEDULER, f"schedulerName {name}", message, count))
         return findings
 
-    def _has_new_failures(self) -> bool:
+    def _new_failures(self) -> list[Failures]:
         before = self._baseline()
-        sides = self._failures[-1:] if self._setting.namespace.compare else self._failures
-        new = list(dict.fromkeys(subject for failures in sides for subject in failures.since(before).subjects))
-        notes = self._setting.manifests.notes
-        if new:
-            notes.append(f"Pending or blocked only after the change: {abbreviated(new)}.")
-        elif before.subjects:
+        sides = self.failures[-1:] if self._setting.namespace.compare else self.failures
+        new = [failures.since(before) for failures in sides]
+        if before.subjects and not any(failures.subjects for failures in new):
+            notes = self._setting.manifests.notes
             notes.append(f"Ignored because they were pending before the change: {abbreviated(before.subjects)}.")
-        return bool(new)
+        return new
 
     def _baseline(self) -> Failures:
         """Simulate the state before the change, under the first configuration without `--set`."""

@@ -8,19 +8,22 @@ import sys
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Final
 
-from scheduler.cli.errors import FAILED, complain
+from scheduler.cli.errors import complain
 from scheduler.cli.simulate.flags import add_flags as add_parser
 
 if TYPE_CHECKING:
     import argparse
-    from collections.abc import Callable, Iterable, Iterator
+    from collections.abc import Callable, Iterable, Iterator, Sequence
 
     from scheduler.cli.simulate.checks import Checks
     from scheduler.cli.simulate.inputs import Given
     from scheduler.cli.simulate.variants import Setting
+    from scheduler.simulate.decisions import PodDecision
     from scheduler.simulate.findings import Finding
     from scheduler.simulate.html_report import Report
+    from scheduler.simulate.outcomes import WorkloadOutcome
     from scheduler.simulate.progress import Progress
+    from scheduler.simulate.verdict import CheckResult, Verdict
     from scheduler.simulate.world import World
 
 __all__ = ["add_parser", "main"]
@@ -62,7 +65,8 @@ def _main(namespace: argparse.Namespace) -> int:
     from scheduler.cli.errors import warn
     from scheduler.cli.progress import progress_line
     from scheduler.cli.simulate.checks import Checks
-    from scheduler.cli.simulate.findings import print_findings, print_notes
+    from scheduler.cli.simulate.conditions import exit_status
+    from scheduler.cli.simulate.findings import print_failed_checks, print_findings, print_notes
     from scheduler.cli.simulate.inputs import (
         changed_world,
         check_filling,
@@ -112,23 +116,39 @@ def _main(namespace: argparse.Namespace) -> int:
         _note_ignored_groups(setting, world.pods.values())
         run_mode = _run_comparison if compares(namespace) else _run_fill if namespace.fill else _run_placement
         checks = Checks(setting, configs[0])
-        show, status = run_mode(setting, checks, configs, world, changes, progress)
+        show, verdict = run_mode(setting, checks, configs, world, changes, progress)
     show()
     sys.stdout.flush()
-    manifests.notes += [f"berth: --self-check failed: {failure}" for failure in setting.self_check_failures]
-    print_findings(manifests, checks.findings)
     print_notes(manifests)
-    return FAILED if setting.self_check_failures else status
+    print_findings(manifests, checks.findings)
+    print_failed_checks(verdict)
+    return exit_status(verdict.checks)
+
+
+def _verdict(
+    setting: Setting, checks: Checks, results: list[CheckResult], workloads: Sequence[WorkloadOutcome] = ()
+) -> Verdict:
+    """Return the verdict, given the results of all checks but `--self-check`, which also covers their simulations."""
+    from scheduler.cli.simulate.conditions import self_check_result
+    from scheduler.simulate.verdict import Verdict
+
+    if setting.namespace.self_check:
+        results = [*results, self_check_result(setting.self_check_failures)]
+        setting.manifests.notes += setting.self_check_failures
+    return Verdict.of(checks.failures, checks.findings, results, workloads)
 
 
 def _run_placement(
     setting: Setting, checks: Checks, configs: list[Given], world: World, changes: list[str], progress: Progress
-) -> tuple[Callable[[], None], int]:
-    """Schedule the pending pods. Return a function that prints the result, and the exit status."""
+) -> tuple[Callable[[], None], Verdict]:
+    """Schedule the pending pods. Return a function that prints the result, and the verdict."""
     from msgspec.structs import replace
 
+    from scheduler.cli.simulate.conditions import expect_result
+    from scheduler.cli.simulate.findings import input_notes
     from scheduler.cli.simulate.output import OUTPUTS, STRUCTURED, WITHOUT_SCORES, Outcome
     from scheduler.cli.suggested_commands import for_selected_cluster
+    from scheduler.simulate.devices.allocated import with_devices
     from scheduler.simulate.expectation import differences, read_expectation
 
     namespace = setting.namespace
@@ -141,25 +161,35 @@ def _run_placement(
         observe=report.add if report is not None else None,
     )
     run = simulation.run(lambda done, total: progress("scheduling", done, total))
-    decisions = [
+    decisions: Sequence[PodDecision] = [
         replace(decision, why_not=for_selected_cluster(decision.why_not, namespace)) for decision in asyncio.run(run)
     ]
     checks.add(world, simulation, decisions)
-    notes = [*changes, *map(str, checks.findings)]
-    version = setting.manifests.cluster_version
-    html = report.document(simulation, decisions, notes, version=version).html if report is not None else b""
-    workloads = simulation.workloads() if namespace.output in STRUCTURED else None
-    outcome = Outcome(decisions, changes, html, simulation.volcano, checks.findings, workloads)
-    unexpected = differences(expected, decisions) if expected is not None else []
-    setting.manifests.notes += unexpected
-    status = FAILED if unexpected else checks.status()
-    return lambda: OUTPUTS[namespace.output](outcome), status
+    if namespace.output != "table":
+        decisions = with_devices(simulation.cluster, decisions)
+    workloads = simulation.workloads() if namespace.output in (*STRUCTURED, "html") else None
+    results = checks.results()
+    if expected is not None:
+        unexpected = differences(expected, decisions)
+        setting.manifests.notes += unexpected
+        results.append(expect_result(unexpected))
+    verdict = _verdict(setting, checks, results, workloads or ())
+    html = b""
+    if report is not None:
+        from scheduler.simulate.report_summary import summarize
+
+        # The version warning has its own banner.
+        notes = [note for note in input_notes(setting.manifests) if not note.startswith("berth: warning: ")]
+        summary = summarize(decisions, checks.findings, workloads or (), verdict=verdict, changes=changes, notes=notes)
+        html = report.document(simulation, decisions, version=setting.manifests.cluster_version, summary=summary).html
+    outcome = Outcome(decisions, changes, html, simulation.volcano, checks.findings, workloads, verdict)
+    return lambda: OUTPUTS[namespace.output](outcome), verdict
 
 
 def _run_comparison(
     setting: Setting, checks: Checks, configs: list[Given], world: World, changes: list[str], progress: Progress
-) -> tuple[Callable[[], None], int]:
-    """Compare the pods' outcomes on two sides. Return a function that prints the result, and the exit status."""
+) -> tuple[Callable[[], None], Verdict]:
+    """Compare the pods' outcomes on two sides. Return a function that prints the result, and the verdict."""
     from scheduler.cli.simulate.comparisons import print_comparison
     from scheduler.simulate.compare import compare
 
@@ -173,8 +203,8 @@ def _run_comparison(
             lambda side, simulation, decisions: checks.add(make[side].world, simulation, decisions),
         )
     )
-    status = checks.status(moved=bool(comparison.moved))
-    return lambda: print_comparison(namespace.output, comparison, changes, checks.findings), status
+    verdict = _verdict(setting, checks, checks.results(moved=len(comparison.moved)))
+    return lambda: print_comparison(namespace.output, comparison, changes, checks.findings, verdict), verdict
 
 
 def _report(output: str) -> Report | None:
@@ -188,9 +218,10 @@ def _report(output: str) -> Report | None:
 
 def _run_fill(
     setting: Setting, checks: Checks, configs: list[Given], world: World, changes: list[str], progress: Progress
-) -> tuple[Callable[[], None], int]:
-    """Schedule the pending pods, then count the copies that fit. Return a print function and the exit status."""
+) -> tuple[Callable[[], None], Verdict]:
+    """Schedule the pending pods, then count the copies that fit. Return a print function and the verdict."""
     from scheduler.cli.simulate.capacity import print_filling
+    from scheduler.cli.simulate.conditions import at_least_result
     from scheduler.cli.simulate.inputs import read_template
     from scheduler.simulate.capacity import Filling, fill
     from scheduler.simulate.inputs.manifests import ManifestError
@@ -209,9 +240,11 @@ def _run_fill(
     except ValueError as exc:
         raise ManifestError(f"{namespace.fill}: {exc}") from exc
     checks.extend(findings)
-    enough = namespace.at_least is None or filling.copies >= namespace.at_least
-    status = checks.status() if enough else FAILED
-    return lambda: print_filling(namespace.output, filling, changes, checks.findings), status
+    results = checks.results()
+    if namespace.at_least is not None:
+        results.append(at_least_result(namespace.at_least, filling.copies))
+    verdict = _verdict(setting, checks, results)
+    return lambda: print_filling(namespace.output, filling, changes, checks.findings, verdict), verdict
 
 
 def _note_ignored_groups(setting: Setting, objects: Iterable[object]) -> None:

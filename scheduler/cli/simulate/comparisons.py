@@ -6,7 +6,7 @@ import sys
 from typing import TYPE_CHECKING, Final
 
 from scheduler.cli.simulate.findings import print_structured
-from scheduler.cli.simulate.groups import comparison_parts
+from scheduler.cli.simulate.groups import comparison_parts, differing
 from scheduler.cli.simulate.output import STRUCTURED
 from scheduler.explain.text.grid import Grid, Part, Styled, show
 
@@ -16,17 +16,22 @@ if TYPE_CHECKING:
     from scheduler.simulate.balance import ResourceBalance
     from scheduler.simulate.compare import Comparison, Moved, Place, Side, Verdicts
     from scheduler.simulate.findings import Finding
+    from scheduler.simulate.verdict import Verdict
 
 _MAX_PODS_SHOWN: Final = 50
 """The number of pods in the table. Wide and JSON output list all of them."""
 
 
 def print_comparison(
-    output: str, comparison: Comparison, changes: Sequence[str], findings: Sequence[Finding] = ()
+    output: str,
+    comparison: Comparison,
+    changes: Sequence[str],
+    findings: Sequence[Finding] = (),
+    verdict: Verdict | None = None,
 ) -> None:
     """Print a comparison in the format that `-o` selects."""
     if output in STRUCTURED:
-        print_structured(output, comparison, changes, findings)
+        print_structured(output, comparison, changes, findings, verdict)
     else:
         _table(comparison, changes, wide=output == "wide")
 
@@ -41,7 +46,7 @@ def _table(comparison: Comparison, changes: Sequence[str], *, wide: bool = False
         shown = moved if wide else moved[:_MAX_PODS_SHOWN]
         parts += [
             Styled(""),
-            Styled(f"{len(moved)} of {len(moved) + comparison.alike} pods have different results", "bold"),
+            Styled(differing(len(moved), len(moved) + comparison.alike, "pod"), "bold"),
         ]
         parts.append(Grid(("POD", "A", "B", "WHY"), [_row(each) for each in shown]))
         if len(shown) < len(moved):

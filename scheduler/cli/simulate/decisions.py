@@ -10,7 +10,8 @@ from scheduler.cli import structured
 from scheduler.cli.simulate.decisions_json import compact_texts, json_texts
 from scheduler.cli.simulate.findings import preamble
 from scheduler.explain.text import table, whynot
-from scheduler.explain.text.grid import Part, Styled, show
+from scheduler.explain.text.grid import Grid, Part, Styled, show
+from scheduler.simulate.decisions import GATED, SCHEDULED
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -75,11 +76,15 @@ def print_changes(changes: Sequence[str], stream: TextIO) -> None:
 
 
 def print_table(decisions: Sequence[PodDecision], stream: TextIO, *, wide: bool = False) -> None:
-    """Print one row per pod. `wide` adds each pod's scores, or its rejection reasons and suggestions."""
-    rows = [(d.pod, d.node or "-", d.status, _evictions(d) if d.node else d.message) for d in decisions]
+    """Print one row per pod, failures last. `wide` adds devices and scores, or rejection reasons and suggestions."""
+    decisions = sorted(decisions, key=lambda decision: decision.status not in (SCHEDULED, GATED))
+    rows = [(d.pod, d.node or "-", d.status, _message(d)) for d in decisions]
     parts: list[Part] = [table.placements(rows)]
     for decision in decisions if wide else ():
         parts.append(Styled(f"\n{decision.pod}: {decision.message}", "bold"))
+        if decision.devices:
+            columns = ("CLAIM", "REQUEST", "DRIVER", "POOL", "DEVICE")
+            parts.append(Grid(columns, [msgspec.structs.astuple(device) for device in decision.devices]))
         if decision.record.feasible:
             parts += table.scores(decision.record, chosen=decision.node or "")
         if decision.why_not is not None:
@@ -89,8 +94,11 @@ def print_table(decisions: Sequence[PodDecision], stream: TextIO, *, wide: bool 
     show(stream, parts)
 
 
-def _evictions(decision: PodDecision) -> str:
-    return f"preempted {', '.join(decision.victims)}" if decision.victims else ""
+def _message(decision: PodDecision) -> str:
+    """Return a row's message: why the pod does not run, and the pods that it preempted."""
+    problem = "" if decision.status == SCHEDULED else decision.message
+    victims = f"preempted {', '.join(decision.victims)}" if decision.victims else ""
+    return f"{problem} ({victims})" if problem and victims else problem or victims
 
 
 def _value(decision: PodDecision) -> dict[str, Any]:
@@ -111,4 +119,5 @@ def _result(decision: PodDecision) -> dict[str, Any]:
         "message": decision.message,
         "nominatedNode": decision.nominated_node,
         "victims": list(decision.victims),
+        **({"devices": msgspec.to_builtins(list(decision.devices))} if decision.devices else {}),
     }

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from scheduler.explain.text.grid import Grid, Part, Styled
 from scheduler.explain.text.groups import queue_parts
 from scheduler.explain.views import QueueList
+from scheduler.simulate.verdict import counted
 
 if TYPE_CHECKING:
     from scheduler.simulate.group_report import GroupOutcome, GroupReport
@@ -28,12 +29,17 @@ def comparison_parts(a: GroupReport, b: GroupReport) -> list[Part]:
     first, second = ({group.group: _outcome(group) for group in report.groups} for report in (a, b))
     rows = [(name, first.get(name, "-"), second.get(name, "-")) for name in sorted(first | second)]
     different = [row for row in rows if row[1] != row[2]]
-    parts: list[Part] = [Styled(f"\n{len(different)} of {len(rows)} groups have different results", "bold")]
+    parts: list[Part] = [Styled(f"\n{differing(len(different), len(rows), 'group')}", "bold")]
     if different:
         parts.append(Grid(("PODGROUP", "A", "B"), different))
     for side, report in (("A", a), ("B", b)):
         parts += [Styled(f"\nSide {side}", "bold"), *_queues_and_evictions(report)]
     return parts
+
+
+def differing(count: int, total: int, noun: str) -> str:
+    """Return a heading such as "2 of 5 pods have different results"."""
+    return f"{count:,} of {counted(total, noun)} {'has a different result' if count == 1 else 'have different results'}"
 
 
 def _outcome(group: GroupOutcome) -> str:

@@ -14,6 +14,7 @@ if TYPE_CHECKING:
     from scheduler.simulate.findings import Finding
     from scheduler.simulate.group_report import GroupReport
     from scheduler.simulate.outcomes import WorkloadOutcome
+    from scheduler.simulate.verdict import Verdict
 
 COMPACT_JSON: Final = "compact-json"
 STRUCTURED: Final = ("json", COMPACT_JSON, "yaml")
@@ -32,11 +33,13 @@ class Outcome(msgspec.Struct, frozen=True):
     findings: Sequence[Finding] = ()
     workloads: list[WorkloadOutcome] | None = None
     """None if they were not counted, because the format does not show them."""
+    verdict: Verdict | None = None
 
     @property
     def summary(self) -> dict[str, object]:
         """The first keys of the structured formats."""
-        return {} if self.workloads is None else {"workloads": self.workloads}
+        fields = {"verdict": self.verdict, "workloads": self.workloads}
+        return {key: value for key, value in fields.items() if value is not None}
 
 
 def _table(outcome: Outcome, *, wide: bool = False) -> None:
@@ -79,11 +82,13 @@ def _yaml(outcome: Outcome) -> None:
 
 
 def _html(outcome: Outcome) -> None:
+    from scheduler.simulate.verdict import counted
+
     sys.stdout.flush()
     sys.stdout.buffer.write(outcome.html)
     sys.stdout.buffer.flush()
-    size = len(outcome.html) / 1e6
-    print(f"Wrote a report of {len(outcome.decisions)} pods, {size:.1f} MB: open it in a browser.", file=sys.stderr)
+    pods, size = counted(len(outcome.decisions), "pod"), len(outcome.html) / 1e6
+    print(f"Wrote a report of {pods}, {size:.1f} MB: open it in a browser.", file=sys.stderr)
 
 
 OUTPUTS: Final[Mapping[str, Callable[[Outcome], None]]] = {

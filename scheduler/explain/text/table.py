@@ -14,7 +14,12 @@ if TYPE_CHECKING:
     from scheduler.explain.text.grid import Cell, Part
     from scheduler.explain.views import NodeComparison
 
-STATUS_STYLES: Final = {"Scheduled": "green", "Unschedulable": "yellow", "Gated": "cyan", "Error": "red"}
+STATUS_STYLES: Final = {
+    "Scheduled": "green",
+    "Gated": "cyan",
+    **dict.fromkeys(("Unschedulable", "Pipelined", "Evicted"), "yellow"),
+    **dict.fromkeys(("Error", "NotCreated", "NotStarted", "Lost"), "red"),
+}
 
 
 def placements(rows: Sequence[tuple[str, str, str, str]]) -> Grid:

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 _ENTRY: Final = "main.js"
 _LEVEL: Final = 4
-_STYLES: Final = ("base.css", "parts.css", "views.css")
+_STYLES: Final = ("base.css", "parts.css", "views.css", "summary.css")
 # What ends a script element or starts a comment in one, whatever else is in the text (WHATWG HTML, 4.12.1.3).
 _IN_SCRIPT: Final = str.maketrans(
     {"<": "\\u003c", ">": "\\u003e", "&": "\\u0026", "\u2028": "\\u2028", "\u2029": "\\u2029"}

@@ -105,7 +105,7 @@ def test_table() -> None:
     assert printed() == [
         "POD         NODE   STATUS          MESSAGE",
         "default/a   n1     Scheduled",
-        "default/b   -      Unschedulable   0/1 nodes are available: 1 Insufficient cpu.",
+        "default/b   -      Unschedulable   0/1 nodes are available: 1 Insufficient cpu. (preempted default/low)",
     ]
 
 

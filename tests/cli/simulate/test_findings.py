@@ -5,7 +5,10 @@ from __future__ import annotations
 import pytest
 import yaml
 
+from scheduler.cli.simulate.findings import print_findings
 from scheduler.server.page.document import Document
+from scheduler.simulate.findings import Finding, FindingKind
+from scheduler.simulate.inputs.manifests import Manifests
 from tests.cli.runs import DEPLOYMENT, Run, small_cluster
 from tests.simulate.test_html_report import shown
 
@@ -43,3 +46,19 @@ def test_anonymized_snapshot_warns_only_beside_other_input(run: Run) -> None:
     assert run("-f", path, "--fail-on", "not-simulated") == 0
     assert run("-f", path, "-f", run.write("app.yaml", DEPLOYMENT), "--fail-on", "not-simulated") == 1
     assert "snapshot is anonymized" in run.err
+
+
+def test_notes_come_first_and_failures_last_and_each_is_marked(capsys: pytest.CaptureFixture[str]) -> None:
+    findings = [
+        Finding(FindingKind.BLOCKED_DRAIN, "budget", "it blocks"),
+        Finding(FindingKind.NOT_SIMULATED, "operator", "its pods are unknown", hides_pods=True),
+        Finding(FindingKind.NOT_SIMULATED, "webhook", "it is not run"),
+        Finding(FindingKind.NOTE, "web", "the rollout completes"),
+    ]
+    print_findings(Manifests(), findings)
+    assert capsys.readouterr().err.splitlines() == [
+        "web: the rollout completes",
+        "berth: warning: webhook: it is not run",
+        "berth: failure: budget: it blocks",
+        "berth: failure: operator: its pods are unknown",
+    ]

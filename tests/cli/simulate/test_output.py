@@ -7,6 +7,7 @@ from unittest.mock import Mock
 
 import pytest
 import yaml
+from msgspec.structs import replace
 
 from scheduler.cli.main import build_parser
 from scheduler.cli.simulate.output import OUTPUTS, STRUCTURED, Outcome
@@ -100,3 +101,17 @@ def test_expect_reads_compact_json(run: Run, shop: list[str]) -> None:
     expected = run.write("expected.json", run.out)
     assert run(*shop, "--expect", expected) == 0
     assert run(*shop, "--expect", expected, "--cordon", "n1") == 1
+
+
+def test_a_report_of_one_pod(capfdbinary) -> None:
+    OUTPUTS["html"](Outcome(DECISIONS[:1]))
+    assert b"a report of 1 pod," in capfdbinary.readouterr().err
+
+
+def test_the_table_lists_failures_last_and_says_why_a_pod_with_a_node_does_not_start(capsys) -> None:
+    stuck = replace(DECISIONS[0], pod="default/c", status="NotStarted", message="its disk is attached to n2")
+    out, _ = printed("table", Outcome([stuck, DECISIONS[0]]), capsys)
+    assert [line.split(maxsplit=3) for line in out.splitlines()[1:]] == [
+        ["default/a", "n1", "Scheduled"],
+        ["default/c", "n1", "NotStarted", "its disk is attached to n2"],
+    ]

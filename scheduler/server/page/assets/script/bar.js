@@ -25,9 +25,9 @@ export class Bar {
   #about = el("span.about");
   #theme;
 
-  constructor(root, { title, search, help }) {
+  constructor(root, { title, simulated, search, help }) {
     const links = PLACES.map(([place, label]) => {
-      const link = el("a", { href: `#/${place}`, hidden: place === "queues" }, label);
+      const link = el("a", { href: `#/${place}`, hidden: place === "queues" }, simulated && place === "" ? "Result" : label);
       this.#links.set(place, link);
       return link;
     });

@@ -68,6 +68,7 @@ const app = {
 const search = new Search(app);
 const bar = new Bar(document.getElementById("bar"), {
   title: source.title,
+  simulated: source.simulated,
   search: () => search.open(),
   help: () => help.showModal(),
 });

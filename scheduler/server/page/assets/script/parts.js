@@ -11,11 +11,17 @@ const RESULTS = {
   Gated: ["◌", "quiet"],
   Pending: ["▲", "warn"],
   Unknown: ["?", "quiet"],
+  Evicted: ["▲", "warn"],
+  Lost: ["✕", "bad"],
+  NotCreated: ["✕", "bad"],
+  NotStarted: ["✕", "bad"],
+  Passed: ["✓", "good"],
+  Failed: ["✕", "bad"],
 };
 
-/** Renders an attempt's result as an icon, a colour and a label. */
-export function badge(result) {
-  const [sign, tone] = RESULTS[result] ?? ["·", "quiet"];
+/** Renders a result as an icon, a colour and a label. `failed` marks any result as a failure. */
+export function badge(result, { failed = false } = {}) {
+  const [sign, tone] = RESULTS[failed ? "Failed" : result] ?? ["·", "quiet"];
   return el(`span.badge.${tone}`, {}, el("span", { "aria-hidden": "true" }, `${sign} `), result);
 }
 
@@ -37,6 +43,12 @@ export function due(time, now) {
 export function ago(time, now) {
   if (!time) return el("span.dim", {}, "–");
   return el("time", { datetime: time, title: time }, relative(time, now));
+}
+
+/** Renders a counter. `to` makes it a link, and `tone` ("strong" or "bad") colours it. */
+export function figure(value, label, { to = "", tone = "" } = {}) {
+  const inner = [el("span.figure", {}, count(value)), el("span.figure-label", {}, label)];
+  return to ? el("a.figure-box", { href: to }, inner) : el(tone ? `div.figure-box.${tone}` : "div.figure-box", {}, inner);
 }
 
 /** Renders a section with a heading. */

@@ -1,10 +1,11 @@
-// The queue view: a summary, and pending pods by cause.
+// The queue view: counters, or a simulation's verdict, and then pending pods by cause.
 
 import { el, fill, keep } from "./dom.js";
 import { count, plural, podParts, span } from "./format.js";
-import { due, heading, names, notice, podLink } from "./parts.js";
+import { due, figure, heading, names, notice, podLink, section } from "./parts.js";
 import { href } from "./route.js";
 import { apiPath } from "./source.js";
+import { summaryParts } from "./summary.js";
 import { helpButton } from "./why_not.js";
 
 const QUEUES = {
@@ -19,30 +20,37 @@ const QUEUES = {
 
 /** The view of #/. */
 export function queueView(root, _route, app) {
-  const glance = el("div.glance-numbers");
+  const { simulated, notes } = app.source;
+  const glance = el(simulated ? "div.summary" : "div.glance-numbers");
   const bar = el("div.queue-bar");
   const groups = el("div.groups");
-  const headline = heading("", "Queue");
+  const headline = heading("", simulated ? "Result" : "Queue");
   const nothing = notice("No pending pods.");
   nothing.hidden = true;
+  const waiting = el("div.waiting", { hidden: simulated }, bar, el("h2", {}, "Waiting, by cause"), nothing, groups);
   const failed = (error) => {
+    waiting.hidden = false;
     nothing.hidden = false;
     nothing.textContent = error.message;
   };
-  const overview = app.poll("overview", (data) => {
+  const showOverview = (data) => {
     app.known(data);
     fill(glance, numbers(data));
-  }, failed);
+  };
+  const showSummary = (data) => fill(glance, summaryParts({ ...data, notes: [...data.notes, ...notes] }));
+  const overview = simulated ? app.poll("summary", showSummary, failed) : app.poll("overview", showOverview, failed);
   const pending = app.poll("pending", (data) => {
     nothing.textContent = "No pending pods: every pod has a node.";
     nothing.hidden = data.groups.length > 0;
+    // An empty queue says nothing about lost pods or a blocked drain.
+    waiting.hidden = simulated && data.groups.length === 0;
     fill(bar, queues(data.queues ?? {}));
     const stamp = ({ count: pods, cause, queues: where, attempts }) => JSON.stringify([pods, cause, where, attempts]);
     keep(groups, data.groups, (group) => `${group.shape} ${group.profile} ${group.cause}`, stamp, (group) => card(group, app));
   }, failed);
-  const notes = app.source.notes.map((note) => el("li", {}, note));
-  const beforehand = notes.length > 0 ? el("div.card", {}, el("h2", {}, "What-if changes"), el("ul.plain", {}, notes)) : null;
-  fill(root, headline, beforehand, glance, bar, el("h2", {}, "Waiting, by cause"), nothing, groups);
+  const remarks = !simulated && notes.length > 0 ? section("Notes", el("ul.plain", {}, notes.map((note) => el("li", {}, note)))) : null;
+  fill(root, headline, remarks, glance, waiting);
+  if (simulated) app.title("Result");
   app.arrived();
   return () => {
     overview.end();
@@ -54,18 +62,13 @@ function numbers(data) {
   const counts = data.counts ?? {};
   const waiting = Object.values(data.queues ?? {}).reduce((sum, value) => sum + value, 0);
   return [
-    number(waiting, "waiting", { strong: true }),
-    number(counts.Scheduled ?? 0, "scheduled", { to: href(["decisions"], { result: "Scheduled" }) }),
-    number(counts.Unschedulable ?? 0, "unschedulable attempts", { to: href(["decisions"], { result: "Unschedulable" }) }),
-    number(counts.Error ?? 0, "errors", { to: href(["decisions"], { result: "Error" }) }),
-    number(data.nodes, "nodes", { to: href(["cluster"]) }),
-    number(data.pods, "pods"),
+    figure(waiting, "waiting", { tone: "strong" }),
+    figure(counts.Scheduled ?? 0, "scheduled", { to: href(["decisions"], { result: "Scheduled" }) }),
+    figure(counts.Unschedulable ?? 0, "unschedulable attempts", { to: href(["decisions"], { result: "Unschedulable" }) }),
+    figure(counts.Error ?? 0, "errors", { to: href(["decisions"], { result: "Error" }) }),
+    figure(data.nodes, "nodes", { to: href(["cluster"]) }),
+    figure(data.pods, "pods"),
   ];
-}
-
-function number(value, label, { to = "", strong = false } = {}) {
-  const inner = [el("span.figure", {}, count(value)), el("span.figure-label", {}, label)];
-  return to ? el("a.figure-box", { href: to }, inner) : el(strong ? "div.figure-box.strong" : "div.figure-box", {}, inner);
 }
 
 function queues(sizes) {

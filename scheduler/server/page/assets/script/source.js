@@ -7,6 +7,7 @@ export class LiveSource {
   live = true;
   title = "";
   notes = [];
+  simulated = false;
 
   /**
    * Returns the data and ETag of a path under /explain/v1/. `known` is the caller's cached ETag:
@@ -35,6 +36,7 @@ export class ReportSource {
   constructor({ title, answers, notes }) {
     this.title = title;
     this.notes = notes;
+    this.simulated = Object.hasOwn(answers, "summary");
     this.#responses = new Map(Object.entries(answers));
   }
 
