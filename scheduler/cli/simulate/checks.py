@@ -9,19 +9,22 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from scheduler.api.conditions import is_terminal
+from scheduler.api.objects import Pod
 from scheduler.assembly.configuration import NAME
 from scheduler.cli.simulate.conditions import exit_status, fail_on_results
 from scheduler.cli.simulate.inputs import base_world, compares, read_config
 from scheduler.config.types import DEFAULT_SCHEDULER_NAME
+from scheduler.simulate.admission.apply import is_stored
 from scheduler.simulate.failures import Failures
 from scheduler.simulate.findings import Finding, FindingKind, abbreviated
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Iterable, Sequence
 
     from scheduler.cli.simulate.inputs import Given
     from scheduler.cli.simulate.variants import Setting
     from scheduler.simulate.decisions import PodDecision
+    from scheduler.simulate.inputs.collection import Manifests
     from scheduler.simulate.simulation import Simulation
     from scheduler.simulate.verdict import CheckResult
     from scheduler.simulate.world import World
@@ -92,18 +95,18 @@ class Checks:
         ]
 
     def _foreign(self, simulation: Simulation) -> list[Finding]:
-        """Report the pending pods that no profile schedules. Those that a what-if change added are failures."""
+        """Report the pending pods that no profile schedules. New and displaced ones are failures."""
         foreign, manifests = simulation.foreign, self._setting.manifests
         if not foreign:
             return []
         counts = ", ".join(f"{count} of {name}" for name, count in sorted(foreign.items()))
         message = f"Skipped because they name other schedulers: {counts}."
         findings = [manifests.noted("pending pods", message)]
-        if self._setting.namespace.changes:
-            before = _pending_by_scheduler(base_world(manifests)[0])
-            for name, count in (foreign - before).items():
-                message = f"no profile has this name, so {count:,} of the displaced or added pods stay without a node"
-                findings.append(Finding(FindingKind.NO_SCHEDULER, f"schedulerName {name}", message, count))
+        before = _pending_by_scheduler(base_world(manifests)[0]) if self._setting.namespace.changes else foreign
+        findings += _skipped_new_pods(foreign & before, manifests)
+        for name, count in (foreign - before).items():
+            message = f"no profile has this name, so {count:,} of the displaced or added pods stay without a node"
+            findings.append(Finding(FindingKind.NO_SCHEDULER, f"schedulerName {name}", message, count))
         return findings
 
     def _new_failures(self) -> list[Failures]:
@@ -126,16 +129,32 @@ class Checks:
         world, _ = base_world(manifests)
         simulation = replace(setting, manifests=manifests).of_world(world, given)
         decisions = asyncio.run(simulation.run())
-        failures = Failures.of(decisions, _findings(world, simulation))
-        if failures.subjects and (assumed := [each.title for each in manifests.workloads.values() if not each.stored]):
+        skipped = _skipped_new_pods(simulation.foreign, manifests)
+        failures = Failures.of(decisions, [*manifests.findings, *skipped, *_findings(world, simulation)])
+        assumed = [each.title for each in manifests.workloads.values() if not each.stored]
+        assumed += [finding.subject for finding in manifests.findings]
+        if failures.subjects and assumed:
             setting.manifests.notes.append(
                 f"Assumed to exist before the change: {abbreviated(assumed)}. Pass new manifests in their own -f."
             )
         return failures
 
 
+def _skipped_new_pods(foreign: Counter[str], manifests: Manifests) -> list[Finding]:
+    """Return a failure for each scheduler name in `foreign` that has more pending pods than the cluster has stored."""
+    stored = _count_pending(item for item in manifests.objects if isinstance(item, Pod) and is_stored(item))
+    message = "no profile has this name, so its new pods are not simulated; add its profile to the configuration"
+    return [
+        Finding(FindingKind.NOT_SIMULATED, f"schedulerName {name}", message, count, hides_pods=True)
+        for name, count in (foreign - stored).items()
+    ]
+
+
 def _pending_by_scheduler(world: World) -> Counter[str]:
-    pods = world.pods.values()
+    return _count_pending(world.pods.values())
+
+
+def _count_pending(pods: Iterable[Pod]) -> Counter[str]:
     return Counter(pod.spec.scheduler_name for pod in pods if not pod.spec.node_name and not is_terminal(pod))
 
 

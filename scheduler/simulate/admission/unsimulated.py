@@ -30,6 +30,9 @@ if TYPE_CHECKING:
 
     from scheduler.simulate.world import World
 
+KUEUE_LABEL: Final = "kueue.x-k8s.io/queue-name"
+_KUEUE_PARENT: Final = "kueue.x-k8s.io/pod-suspending-parent"
+"""Kueue adds this annotation to the templates of the Deployments and StatefulSets whose pods it gates."""
 _POD_SECURITY: Final = "pod-security.kubernetes.io/enforce"
 _WORKLOAD_COUNTS: Final = (".apps", ".batch", "replicationcontrollers")
 
@@ -57,7 +60,7 @@ def report_unsimulated(world: World) -> None:
 
 
 def report_assumptions(world: World, pod: Pod) -> None:
-    """Record why an API server might reject a pod that was created here."""
+    """Record why an API server might reject or gate a pod that was created here."""
     name = pod.metadata.namespace
     level = world.of(Namespace)["", name].metadata.labels.get(_POD_SECURITY, "privileged")
     if level != "privileged":
@@ -65,6 +68,9 @@ def report_assumptions(world: World, pod: Pod) -> None:
     if pod.spec.runtime_class_name and not world.of(RuntimeClass):
         message = "the input has no RuntimeClasses, so its overhead and scheduling rules are unknown"
         not_simulated(world, f"RuntimeClass {pod.spec.runtime_class_name}", message)
+    if (queue := pod.metadata.labels.get(KUEUE_LABEL)) or _KUEUE_PARENT in pod.metadata.annotations:
+        message = "Kueue gates new pods until their queue admits them; its quotas and flavors are not simulated"
+        not_simulated(world, f"LocalQueue {name}/{queue}" if queue else f"Namespace {name}", message)
     for resource in missing_limits(pod.spec):
         not_simulated(
             world, f"Namespace {name}", f"pods request {resource} without a limit, which an API server rejects"

@@ -48,7 +48,6 @@ def start_run(world: World, cron_job: Workload) -> Finding:
                 delete_pod(world, pod)
         ownership.put(job)
     elif existing.uid != job.uid:
-        return Finding(
-            FindingKind.NOT_SIMULATED, cron_job.title, f"its next run is not simulated, because {job.title} exists"
-        )
+        message = f"its next run is not simulated, because {job.title} exists"
+        return Finding(FindingKind.NOT_SIMULATED, cron_job.title, message, hides_pods=True)
     return Finding(FindingKind.NOTE, cron_job.title, "one run is simulated, as if it started now")

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from scheduler.simulate.controllers.base import Controller, Slot
 from scheduler.simulate.controllers.ranking import job_order
 from scheduler.simulate.controllers.templates import with_labels
-from scheduler.simulate.findings import FindingKind
+from scheduler.simulate.findings import Finding, FindingKind
 from scheduler.simulate.revision import (
     JOB_NAME_LABELS,
     JOB_UID_LABELS,
@@ -40,7 +40,11 @@ class JobController(Controller):
         if self.workload.progress.finished:
             return
         if self.workload.external:
-            self.report(FindingKind.NOT_SIMULATED, "spec.managedBy leaves its pods to another controller")
+            missing = max(self.workload.replicas - len(self.pods()), 0)
+            message = "spec.managedBy leaves its pods to another controller"
+            self.findings.append(
+                Finding(FindingKind.NOT_SIMULATED, self.workload.title, message, missing, hides_pods=missing > 0)
+            )
             return
         if self.workload.paused:
             self.report(FindingKind.NOTE, "it is suspended, so it has no pods")

@@ -125,13 +125,11 @@ def _unapplied(ownership: Ownership, workload: Workload) -> Iterator[Finding]:
         yield Finding(FindingKind.NOT_SIMULATED, title, message)
     parent = ownership.workload((workload.owner, workload.namespace, workload.owner_name))
     if workload.owner == DEPLOYMENT and parent is None and len(pods) < workload.replicas:
-        yield Finding(
-            FindingKind.NOT_SIMULATED, title, "its missing pods are not created, because the input lacks its Deployment"
-        )
+        message = "its missing pods are not created, because the input lacks its Deployment"
+        yield Finding(FindingKind.NOT_SIMULATED, title, message, workload.replicas - len(pods), hides_pods=True)
     if workload.kind in (STATEFUL_SET, DAEMON_SET) and (count := sum(map(is_terminating, pods))):
-        yield Finding(
-            FindingKind.NOT_SIMULATED, title, "the replacements of its terminating pods are not simulated", count
-        )
+        message = "the replacements of its terminating pods are not simulated"
+        yield Finding(FindingKind.NOT_SIMULATED, title, message, count, hides_pods=not workload.stored)
 
 
 def _describe(workload: Workload, before: int, after: int) -> str:

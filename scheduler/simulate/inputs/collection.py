@@ -13,9 +13,11 @@ from scheduler.simulate.admission.apply import applied_over
 from scheduler.simulate.controllers.apply import apply_workload
 from scheduler.simulate.devices.claims import changes_requests
 from scheduler.simulate.findings import Finding, FindingKind
-from scheduler.simulate.inputs.baseline import CLUSTER, entries_before
+from scheduler.simulate.inputs.baseline import CLUSTER, Baseline
 from scheduler.simulate.inputs.decoding import decode_declared
 from scheduler.simulate.inputs.directories import KUSTOMIZATION
+from scheduler.simulate.inputs.history import History
+from scheduler.simulate.inputs.kueue import kueue_findings
 from scheduler.simulate.inputs.unknown_kinds import effect_of, unknown_kind_findings
 
 if TYPE_CHECKING:
@@ -41,7 +43,8 @@ class Manifests:
     - `notes`: other remarks on the input, one sentence each.
     - `findings`: what could affect the result and was not read. `unsupported` counts the `skipped` objects among them.
     - `snapshots`: the header of each snapshot, by source.
-    - `directories`: the inputs that are directories.
+    - `directories`: the inputs that are directories or archives.
+    - `history`: the documents of workloads and custom objects, and which of them the change touches.
     - `namespace`: the namespace for documents that name none.
     - `count`: the number of objects read so far.
     - `cluster_version`: the version of the live cluster that was read, if any.
@@ -63,6 +66,7 @@ class Manifests:
         self.unsupported: Counter[str] = Counter()
         self.snapshots: dict[str, About] = {}
         self.directories: set[str] = set()
+        self.history = History()
         self.namespace = ""
         self.count = 0
         self._added: list[tuple[str, str, Any]] = []
@@ -79,6 +83,11 @@ class Manifests:
         """All objects, in the order of the input."""
         return list(self._objects.values())
 
+    @property
+    def source(self) -> str:
+        """The name of the input that is being read."""
+        return self._input
+
     def begin(self, source: str) -> None:
         """Start a new input, whose objects override those of earlier inputs."""
         self._current_places = {}
@@ -88,6 +97,7 @@ class Manifests:
     def set_aside(self, place: str, value: dict[str, Any]) -> None:
         """Store a document of a kind that is not built in, until the configuration is known."""
         self._unknown[-1][1].append((place, value))
+        self.history.add(self._input, value)
         self.count += 1
         self.other_versions.add(value["apiVersion"])
 
@@ -106,7 +116,7 @@ class Manifests:
                     self.skipped -= Counter([value["kind"]])
                 else:
                     unread.append(value)
-        self.findings += unknown_kind_findings(unread)
+        self.findings += [*unknown_kind_findings(unread, self.history), *kueue_findings(self.history)]
         self.unsupported.update(value["kind"] for value in unread if effect_of(value))
         present = {type_ for type_, _, _ in self._objects}
         missing = [kind for kind in kinds if kind.resource.type not in present and not kind.optional]
@@ -132,7 +142,8 @@ class Manifests:
         old = self.workloads.get(workload.key)
         if old is not None and workload.stored and not old.stored:
             message = f"its manifest is overridden by the dump in {self._input}; pass the dump first"
-            self.findings.append(Finding(FindingKind.NOT_SIMULATED, workload.title, message))
+            differs = old.revision not in (workload.revision, workload.applied_revision) or old.scale != workload.scale
+            self.findings.append(Finding(FindingKind.NOT_SIMULATED, workload.title, message, hides_pods=differs))
         self.workloads[workload.key] = apply_workload(old, workload)
 
     def _register(self, place: str, key: tuple[str, str, str], item: object) -> None:
@@ -164,8 +175,11 @@ class Manifests:
 
     def baseline(self, *, has_change: bool) -> Manifests:
         """Return the input as it was before the change. `has_change` is whether flags make a change."""
+        baseline = Baseline(
+            self._added, self.history, snapshots=self.snapshots, directories=self.directories, has_change=has_change
+        )
         before = Manifests()
-        for source, place, item in entries_before(self, self._added, has_change=has_change):
+        for source, place, item in baseline.entries():
             if source != before._input:
                 before.begin(source)
             if not isinstance(item, Model):
@@ -173,6 +187,7 @@ class Manifests:
                     before.add_workload(item)
             elif _key(item) not in before._objects:
                 before.add(place, item)
+        before.findings = baseline.findings()
         return before
 
     def place_of(self, item: Model) -> str:

@@ -21,10 +21,11 @@ from scheduler.simulate.inputs.decoding import decode_document, decode_workload
 from scheduler.simulate.inputs.directories import manifest_files
 from scheduler.simulate.inputs.documents import parse_documents
 from scheduler.simulate.inputs.field_checks import WorkloadFields, field_problems
+from scheduler.simulate.inputs.history import mapping_at
 from scheduler.simulate.inputs.rejections import name_findings, workload_findings
 from scheduler.simulate.inputs.snapshots import take_snapshot
 from scheduler.simulate.progress import unseen
-from scheduler.simulate.workloads import is_workload
+from scheduler.simulate.workloads import REPLICA_SET, is_workload
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -131,6 +132,8 @@ def _add_value(found: Manifests, place: str, value: Any, *, own: bool) -> None:
 def _add_object(found: Manifests, place: str, value: dict[str, Any], type_: type[Model] | None, *, own: bool) -> None:
     value = _with_identity(found, value, type_)
     has_workload = is_workload(value["apiVersion"], value["kind"])
+    if has_workload and type_ is not None and not (value["kind"] == REPLICA_SET and _has_owner(value)):
+        found.history.add(found.source, value)  # `set_aside` records the other kinds
     if has_workload:
         _add_workload(found, place, value, has_model=type_ is not None)
     if type_ is None:
@@ -155,13 +158,22 @@ def _add_workload(found: Manifests, place: str, value: dict[str, Any], *, has_mo
         if not workload.stored:
             found.findings += workload_findings(workload)
     elif not has_model or (value.get("spec") or {}).get("replicas"):  # a bare selector still serves default spreading
-        problems.append("no pods are created from this document, because it has no pod template")
+        message = "no pods are created from this document, because it has no pod template"
+        is_new = not mapping_at(value, "metadata").get("creationTimestamp")
+        found.findings.append(Finding(FindingKind.NOT_SIMULATED, _subject(place, value), message, hides_pods=is_new))
     _report(found, place, value, problems)
 
 
+def _has_owner(value: dict[str, Any]) -> bool:
+    return bool(mapping_at(value, "metadata").get("ownerReferences"))
+
+
+def _subject(place: str, value: dict[str, Any]) -> str:
+    return f"{place}: {value['kind']} {mapping_at(value, 'metadata').get('name', '')}"
+
+
 def _report(found: Manifests, place: str, value: dict[str, Any], problems: list[str]) -> None:
-    subject = f"{place}: {value['kind']} {(value.get('metadata') or {}).get('name', '')}"
-    found.findings += [Finding(FindingKind.NOT_SIMULATED, subject, problem) for problem in problems]
+    found.findings += [Finding(FindingKind.NOT_SIMULATED, _subject(place, value), problem) for problem in problems]
 
 
 def _with_identity(found: Manifests, value: dict[str, Any], type_: type[Model] | None) -> dict[str, Any]:

@@ -1,4 +1,4 @@
-"""Reports documents of unread kinds that could affect a simulation."""
+"""Reports the documents that nothing reads, unless their kinds are known to be harmless."""
 
 from __future__ import annotations
 
@@ -9,38 +9,69 @@ from scheduler.api.resources import RESOURCES
 from scheduler.config.errors import closest
 from scheduler.simulate.findings import Finding, FindingKind, abbreviated
 from scheduler.simulate.inputs.directories import KUSTOMIZATION
+from scheduler.simulate.inputs.harmless_kinds import is_harmless
+from scheduler.simulate.inputs.history import History, content_of, identity_of, mapping_at
+from scheduler.simulate.inputs.kueue import KUEUE_GROUP
 from scheduler.simulate.workloads import API_VERSIONS
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
 _VERSIONS: Final = {resource.kind: resource.api_version for resource in RESOURCES} | API_VERSIONS
+_BUILT_IN_GROUPS: Final = frozenset(version.rpartition("/")[0] for version in _VERSIONS.values())
+_AUTOSCALING: Final = "autoscaling is not simulated; try its replica counts with --scale"
+_NEEDS_CONF: Final = "not read without --volcano-conf"
+_KUEUE: Final = "Kueue's quotas, flavors and admission of workloads are not simulated"
+_POLICY: Final = "it may change or reject new pods, which is not simulated"
+_NODES: Final = "the nodes that it adds or removes are not simulated; try them with --add-nodes"
 _EFFECTS: Final = {
-    "HorizontalPodAutoscaler": "autoscaling is not simulated; try its replica counts with --scale",
-    "VerticalPodAutoscaler": "changes to the pods' requests are not simulated",
-    "PodGroup": "gang scheduling of its pods is not simulated",
-    "Workload": "gang scheduling and queueing of its pods are not simulated",
+    ("autoscaling", "HorizontalPodAutoscaler"): _AUTOSCALING,
+    ("autoscaling.k8s.io", "VerticalPodAutoscaler"): "changes to the pods' requests are not simulated",
+    ("karpenter.sh", "NodeClaim"): _NODES,
+    ("karpenter.sh", "NodePool"): _NODES,
+    ("keda.sh", "ScaledObject"): _AUTOSCALING,
+    ("kustomize.config.k8s.io", "Component"): KUSTOMIZATION,
+    ("kustomize.config.k8s.io", "Kustomization"): KUSTOMIZATION,
+    ("kyverno.io", "ClusterPolicy"): _POLICY,
+    ("kyverno.io", "Policy"): _POLICY,
+    ("scheduling.k8s.io", "PodGroup"): "gang scheduling of its pods is not simulated",
+    ("scheduling.k8s.io", "Workload"): "gang scheduling of its pods is not simulated",
+    ("scheduling.volcano.sh", "PodGroup"): _NEEDS_CONF,
+    ("scheduling.volcano.sh", "Queue"): _NEEDS_CONF,
+    ("scheduling.x-k8s.io", "PodGroup"): "gang scheduling of its pods is not simulated",
+    **{(KUEUE_GROUP, kind): _KUEUE for kind in ("ClusterQueue", "LocalQueue", "ResourceFlavor", "Workload")},
 }
+"""Kinds that make no pods but affect scheduling, by group and kind."""
 _NEEDS_GATE: Final = "its pods are treated as plain pods; to schedule gangs, add --feature-gates GenericWorkload=true"
-_HARMLESS_KINDS: Final = frozenset(
-    (
-        *("PodTemplate", "ControllerRevision", "ServiceAccount", "ServiceCIDR"),
-        *("ValidatingAdmissionPolicyBinding", "MutatingAdmissionPolicyBinding", "CustomResourceDefinition"),
-        *("ServiceMonitor", "PodMonitor", "PrometheusRule", "Certificate", "Issuer", "ClusterIssuer"),
-        *("ExternalSecret", "SealedSecret", "VirtualService", "DestinationRule", "SchedulerProfile"),
-    )
+_POD_FIELDS: Final = frozenset(
+    ("containers", "container", "podTemplate", "podSpec", "image", "imageName", "replicas", "instances")
 )
+"""Fields by which a custom resource describes pods. Many operators take only an image or a count."""
 
 
-def unknown_kind_findings(values: Iterable[dict[str, Any]]) -> list[Finding]:
-    """Return one finding for each kind and consequence among documents that nothing reads."""
+def unknown_kind_findings(values: Iterable[dict[str, Any]], history: History | None = None) -> list[Finding]:
+    """Return the findings on documents that nothing reads. `history` has all of them, and is built if omitted.
+
+    Each new or changed workload has its own finding, which is a failure. Others share one per kind and consequence.
+    """
+    values = list(values)
+    if history is None:
+        history = History()
+        for value in values:
+            history.add("", value)
+    findings: list[Finding] = []
     names: dict[tuple[str, FindingKind, str], list[str]] = {}
-    for value in values:
-        if (effect := effect_of(value)) is not None:
-            metadata = value.get("metadata")
-            name = metadata.get("name", "") if isinstance(metadata, dict) else ""
-            names.setdefault((value["kind"], *effect), []).append(str(name))
-    return [
+    for key, value in {identity_of(value): value for value in values}.items():
+        if (effect := effect_of(value)) is None:
+            continue
+        finding_kind, message = effect
+        if not history.is_changed(key):  # it comes from a cluster, which accepted it and has its pods
+            finding_kind = FindingKind.NOT_SIMULATED
+        elif finding_kind is FindingKind.NOT_SIMULATED and _describes_pods(value):
+            findings.append(history.not_simulated(key, message))
+            continue
+        names.setdefault((key.kind, finding_kind, message), []).append(key.name)
+    return findings + [
         Finding(finding_kind, f"{kind} {abbreviated(group)}".strip(), message)
         for (kind, finding_kind, message), group in names.items()
     ]
@@ -49,24 +80,25 @@ def unknown_kind_findings(values: Iterable[dict[str, Any]]) -> list[Finding]:
 def effect_of(value: dict[str, Any]) -> tuple[FindingKind, str] | None:
     """Return the finding's kind and message for an unread document, or None if it cannot affect scheduling."""
     api_version, kind = value["apiVersion"], value["kind"]
-    group = api_version.rpartition("/")[0]
-    if _VERSIONS.get(kind) == api_version:
-        return None
-    if kind in _HARMLESS_KINDS or group.endswith(".volcano.sh"):  # see ignored_groups
+    if _VERSIONS.get(kind) == api_version or is_harmless(api_version, kind):
         return None
     if api_version == "scheduling.k8s.io/v1beta1" and kind in ("PodGroup", "Workload"):
         return (FindingKind.NOT_SIMULATED, _NEEDS_GATE) if kind == "PodGroup" else None  # Workloads are templates.
-    if group == "kustomize.config.k8s.io":
-        return FindingKind.NOT_SIMULATED, KUSTOMIZATION
-    has_pods = _has_containers(value.get("spec"))
-    is_built_in = "." not in group or group.endswith(".k8s.io")
-    if is_built_in and (reason := _not_served(api_version, kind)):
+    group = api_version.rpartition("/")[0]
+    has_pods = _describes_pods(value)
+    if ("." not in group or group in _BUILT_IN_GROUPS) and (reason := _not_served(api_version, kind)):
         return (FindingKind.NOT_CREATED if has_pods else FindingKind.NOT_SIMULATED), reason
     if has_pods:
-        return FindingKind.NOT_SIMULATED, f"the pods of this {api_version} workload are not simulated"
-    custom = "" if is_built_in else f"any pods or nodes that its {group} controller adds or changes are not simulated"
-    message = _EFFECTS.get(kind, custom)
-    return (FindingKind.NOT_SIMULATED, message) if message else None
+        advice = " without --volcano-conf" if (api_version, kind) == ("batch.volcano.sh/v1alpha1", "Job") else ""
+        return FindingKind.NOT_SIMULATED, f"the pods of this {api_version} workload are not simulated{advice}"
+    unknown = f"any pods or nodes that its {group or api_version} controller adds or changes are not simulated"
+    return FindingKind.NOT_SIMULATED, _effect(group, value) or unknown
+
+
+def _effect(group: str, value: dict[str, Any]) -> str:
+    if (group, value["kind"], mapping_at(value, "metadata").get("name")) == (KUEUE_GROUP, "LocalQueue", "default"):
+        return "Kueue holds all new pods and workloads of its namespace until they are admitted, which is not simulated"
+    return _EFFECTS.get((group, value["kind"]), "")
 
 
 @cache
@@ -77,14 +109,17 @@ def _not_served(api_version: str, kind: str) -> str:
     return f"not read, because {api_version} has no such kind; {hint}" if hint else ""
 
 
-def _has_containers(spec: Any) -> bool:
-    stack = [spec]
+def _describes_pods(value: dict[str, Any]) -> bool:
+    """Return whether a document of an unknown kind has a pod template, or a field that stands for one."""
+    if identity_of(value)[:2] in _EFFECTS:
+        return False
+    stack: list[Any] = [content_of(value)]
     while stack:
-        value = stack.pop()
-        if isinstance(value, dict):
-            if isinstance(value.get("containers"), list):
+        item = stack.pop()
+        if isinstance(item, dict):
+            if any(item[field] for field in _POD_FIELDS.intersection(item)):
                 return True
-            stack += value.values()
-        elif isinstance(value, list):
-            stack += value
+            stack += item.values()
+        elif isinstance(item, list):
+            stack += item
     return False

@@ -39,7 +39,8 @@ def anonymizer(items: Sequence[Model | Workload], progress: Progress) -> tuple[P
 
 def anonymous_finding(finding: Finding) -> Finding:
     """Return a finding without its text, which names files and objects."""
-    return Finding(finding.kind, "the snapshot's source", "had a finding whose text --anonymize removed", finding.pods)
+    message = "had a finding whose text --anonymize removed"
+    return Finding(finding.kind, "the snapshot's source", message, finding.pods, finding.hides_pods)
 
 
 def _converter(names: Names) -> _Convert:

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 from scheduler.api.decode import DecodeError
 from scheduler.api.kinds import Kind
 from scheduler.assembly.errors import ManifestError
+from scheduler.simulate.inputs.history import Identity
 from scheduler.simulate.snapshot.trimming import Trimmer
 from scheduler.simulate.volcano.job_objects import job_claims, task_pods
 from scheduler.simulate.volcano.job_spec import read_job
@@ -33,14 +34,17 @@ def with_volcano_kinds(declared: Sequence[Kind[Any]]) -> list[Kind[Any]]:
 
 
 def check_objects(manifests: Manifests, scheduler_name: str) -> None:
-    """Validate the Volcano objects, and add a note on Jobs of other schedulers. Raises ManifestError."""
+    """Validate the Volcano objects, and report the Jobs of other schedulers. Raises ManifestError."""
     for item in manifests.objects:
         kind = _BY_TYPE.get(type(item))
         title = f"Job {'/'.join(key_of(item))}: " if kind is JOBS else ""
         try:
             if kind is JOBS:
                 if (name := _check_job(item)) != scheduler_name:
-                    manifests.notes.append(f"Skipped {title}it names the scheduler {name}, not {scheduler_name}.")
+                    message = f"Skipped {title}it names the scheduler {name}, not {scheduler_name}."
+                    manifests.notes.append(message)
+                    key = Identity(JOBS.resource.group, JOBS.resource.kind, *key_of(item))
+                    manifests.findings.append(manifests.history.not_simulated(key, message))
             elif kind is not None:
                 kind.read(item)
         except DecodeError as exc:
