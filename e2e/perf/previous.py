@@ -33,7 +33,7 @@ def compare(base: str, flags: Sequence[str], rounds: int) -> tuple[list[Result],
     """The best results of this tree, and of the commit `base`, of so many runs in turn. Raises NoBaseError."""
     with tempfile.TemporaryDirectory(prefix="berth-previous-") as folder:
         tree = Path(folder) / "tree"
-        _check_out(base, tree)
+        check_out(base, tree)
         runs: dict[Path, list[list[Result]]] = {REPOSITORY: [], tree: []}
         for number in range(rounds):
             for place, results in runs.items():
@@ -41,8 +41,8 @@ def compare(base: str, flags: Sequence[str], rounds: int) -> tuple[list[Result],
         return _best(runs[REPOSITORY]), _best(runs[tree])
 
 
-def _check_out(base: str, tree: Path) -> None:
-    """The files of a commit, without touching the repository's own list of working trees, compiled if it does that."""
+def check_out(base: str, tree: Path) -> None:
+    """Extract a commit's files into the new directory `tree`, and build its C kernels. Raises NoBaseError."""
     archive = subprocess.run(["git", "archive", base], cwd=REPOSITORY, capture_output=True, check=False)
     if archive.returncode != 0:
         raise NoBaseError(archive.stderr.decode(errors="replace").strip() or f"git knows no {base}")

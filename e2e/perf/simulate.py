@@ -48,13 +48,14 @@ class Result(NamedTuple):
     stages: dict[str, float]
 
 
-def run(module: Sequence[str], path: Path, output: str) -> Run:
-    """Simulate once. Raises CalledProcessError if it fails."""
+def run(module: Sequence[str], path: Path, output: str, tree: Path = PROJECT) -> Run:
+    """Simulate once with the code in `tree`. Raises CalledProcessError if it fails."""
     command = [sys.executable, "-m", *module, "simulate", "-f", str(path), "-o", output]
     # As it is installed: modules are compiled once.
     environment = {name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"}
+    environment["PYTHONPATH"] = str(tree)
     with subprocess.Popen(
-        command, cwd=PROJECT, env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
+        command, cwd=tree, env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
     ) as process:
         _, status, used = os.wait4(process.pid, 0)
         process.returncode = os.waitstatus_to_exitcode(status)

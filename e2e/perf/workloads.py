@@ -27,10 +27,16 @@ INPUTS = {"pods": {"Pod"}, "running": {"Deployment", "ReplicaSet", "Pod"}, "new"
 _SPEC = {"containers": [{"name": "main", "image": "app:1", "resources": {"requests": {"cpu": "100m"}}}]}
 
 
-def objects(deployments: int, kinds: set[str]) -> Iterator[dict[str, Any]]:
-    """Yield the nodes, and the objects of these kinds for each Deployment."""
+def objects(deployments: int, kinds: set[str], node_size: int = 1) -> Iterator[dict[str, Any]]:
+    """Yield the nodes, and the objects of these kinds for each Deployment.
+
+    With a `node_size` of 10, there are a tenth as many nodes, each ten times as large.
+    """
     nodes = []
-    for node in cluster(max(deployments // 4, 1), 0, 0):
+    size = {"cpu": str(16 * node_size), "memory": f"{65_842_208 * node_size}Ki", "pods": str(110 * node_size)}
+    for node in cluster(max(deployments // 4 // node_size, 1), 0, 0):
+        for field in ("capacity", "allocatable"):
+            node["status"][field] |= size
         nodes.append(node["metadata"]["name"])
         yield node
     for number in range(deployments):
@@ -54,11 +60,11 @@ def _application(number: int, nodes: list[str]) -> Iterator[dict[str, Any]]:
         yield {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec, "status": {"phase": "Running"}}
 
 
-def write(path: Path, deployments: int, kinds: set[str]) -> None:
+def write(path: Path, deployments: int, kinds: set[str], node_size: int = 1) -> None:
     """Write a List item by item, because a child's peak memory starts at its parent's."""
     with path.open("w", encoding="utf-8") as out:
         out.write('{"apiVersion": "v1", "kind": "List", "items": [')
-        for index, item in enumerate(objects(deployments, kinds)):
+        for index, item in enumerate(objects(deployments, kinds, node_size)):
             out.write(("," if index else "") + json.dumps(item))
         out.write("]}")
 
