@@ -4,27 +4,28 @@ from __future__ import annotations
 
 from collections import Counter
 from contextlib import suppress
-from itertools import chain, islice
+from itertools import chain
 from typing import TYPE_CHECKING, Final
 
 import msgspec
 import numpy as np
-from msgspec.structs import replace
 
-from scheduler.api.admission import ResourceQuota
 from scheduler.client.kinds import DEVICE_CLASSES, PODS
 from scheduler.cycle.algorithm import Algorithm, FitError, NoNodesError
 from scheduler.framework import names
 from scheduler.framework.status import PluginError
 from scheduler.simulate.admission.errors import Rejection
+from scheduler.simulate.admission.quota import QuotaLedger
 from scheduler.simulate.cluster_world import ClusterWorld
-from scheduler.simulate.copies import create_copies
+from scheduler.simulate.copies import create_copies, has_same_labels
+from scheduler.simulate.counting import copies_by_row, is_countable, occupy, proportional_share
 from scheduler.simulate.devices.problems import backed_resources, missing_claim
 from scheduler.simulate.devices.stock import DeviceStock, held_devices, own_claims
-from scheduler.simulate.world import key_of
+from scheduler.simulate.limits import DEFAULT_FILL_PODS, MAX_CREATED_PODS
+from scheduler.simulate.world import World, key_of
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
+    from collections.abc import Iterator, Mapping, Sequence
 
     import numpy.typing as npt
 
@@ -39,17 +40,6 @@ if TYPE_CHECKING:
 
     Int64s = npt.NDArray[np.int64]
 
-_NODE_LOCAL_FILTERS: Final = frozenset(
-    {
-        names.NODE_NAME,
-        names.NODE_UNSCHEDULABLE,
-        names.TAINT_TOLERATION,
-        names.NODE_AFFINITY,
-        names.NODE_RESOURCES_FIT,
-        names.NODE_DECLARED_FEATURES,
-    }
-)
-"""Filters that read only the node, and whose result a placed copy changes only through its resource requests."""
 _PODS: Final = "pods"
 DEVICES: Final = "devices"
 """The resource that stands for the devices of a copy's own claims."""
@@ -85,7 +75,9 @@ class Filling(msgspec.Struct, frozen=True, omit_defaults=True, rename="camel"):
     """The number of copies that fit. `ended` is False if a limit stopped the run, so more may fit.
 
     `binds` is the resource that runs short on the most nodes, or "" if there is none. `message` is the event message of
-    the next copy. `rejected` means that admission, such as a quota, rejected that copy.
+    the next copy. `rejected` means that admission, such as a quota, rejected that copy. `where_estimated`
+    means that a quota or limit ended a count of many copies: `where` is then one placement that fits, not the
+    scheduler's.
     """
 
     pod: str
@@ -99,6 +91,17 @@ class Filling(msgspec.Struct, frozen=True, omit_defaults=True, rename="camel"):
     reasons: tuple[Reason, ...]
     message: str
     rejected: bool = False
+    where_estimated: bool = False
+
+
+class _Tally(msgspec.Struct):
+    """The copies placed so far by node, and what stopped the next: a failed attempt or admission's message."""
+
+    where: Counter[str] = msgspec.field(default_factory=Counter)
+    estimated: bool = False
+    ended: bool = False
+    last: Decision | None = None
+    rejection: str = ""
 
 
 class _FreeResources:
@@ -124,13 +127,6 @@ class _FreeResources:
                 found[name] = table.allocatable[index, rows] - table.requested[index, rows]
         return found
 
-    def copies(self) -> Int64s:
-        """Return the number of copies that fit on each row."""
-        free = self.free()
-        counts = [np.maximum(free[name], 0) // amount for name, amount in self.amounts.items()]
-        fewest: Int64s = np.minimum.reduce(counts)
-        return fewest
-
 
 async def fill(
     simulation: Simulation,
@@ -140,11 +136,13 @@ async def fill(
     limit: int | None = None,
     workload: Workload | None = None,
     findings: list[Finding] | None = None,
+    at_least: int | None = None,
 ) -> Filling:
     """Add copies of a pod, or replicas of its `workload`, until one fails or `limit` is reached. Call `run` first.
 
-    Copies do not preempt. If only per-node resources matter, they are counted instead of scheduled, with the same
-    result. Assumptions are appended to `findings`. Raises AdmissionError, and ValueError for unattempted pods.
+    Copies do not preempt. If only per-node limits and quotas apply, they are counted instead of scheduled, with the
+    same result; otherwise see `most_scheduled`. Assumptions are appended to `findings`. The simulation cannot be used
+    afterwards. Raises AdmissionError, and ValueError for unattempted pods.
     """
     world = ClusterWorld(simulation.cluster, f"fill-{len(simulation.cluster.list(PODS))}")
     if findings is not None:
@@ -156,26 +154,13 @@ async def fill(
     sample, probe = (pod, None) if isinstance(first, Rejection) else (first, _probe(simulation, first))
     columns = _columns(simulation, sample, probe)
     before, stock = columns.free(), DeviceStock(simulation.cluster)
-    where: Counter[str] = Counter()
-    has_quota = any(namespace == sample.metadata.namespace for namespace, _ in world.of(ResourceQuota))
-    can_count = probe is not None and not has_quota and _depends_only_on_resources(simulation, sample, probe)
-    if can_count and (limit is None or columns.copies().sum() <= limit):
-        _place_all(simulation, sample, columns, where, progress)
+    tally = None
+    if probe is not None and is_countable(simulation.scheduler, probe, same_labels=has_same_labels(workload)):
+        tally = _count(simulation, world, sample, probe, created, limit, progress)
+    if tally is None:
+        tally = await _schedule(simulation, chain([first], created), most_scheduled(limit, at_least), progress)
+    where, last, rejection = tally.where, tally.last, tally.rejection
     copies = where.total()
-    last: Decision | None = None
-    ended, rejection = False, ""
-    for copy in islice(chain([first], created), None if limit is None else max(limit - copies, 0)):
-        if isinstance(copy, Rejection):
-            ended, rejection = True, copy.message
-            break
-        attempt = await simulation.attempt(copy)
-        if not attempt.node:
-            ended, last = True, attempt.decision
-            break
-        where[attempt.node] += 1
-        copies += 1
-        if copies % _PROGRESS_INTERVAL == 0:
-            progress("filling", copies, limit)
     world.findings += [each for each in simulation.devices.findings() if each not in simulation.findings]
     room = _room(columns, before)
     placed = simulation.cluster.get(PODS, *key_of(sample)) if copies else None
@@ -185,7 +170,7 @@ async def fill(
     return Filling(
         pod="/".join(key_of(pod)),
         copies=copies,
-        ended=ended,
+        ended=tally.ended,
         binds=shortest.resource if shortest.short_on and not rejection else "",
         nodes=len(simulation.scheduler.state.nodes),
         fitted_at_first=len(columns.rows),
@@ -194,7 +179,65 @@ async def fill(
         reasons=tuple(_reasons(last.rejections)) if last is not None else (),
         message=last.rejections.message() if last is not None else rejection,
         rejected=bool(rejection),
+        where_estimated=tally.estimated,
     )
+
+
+def most_scheduled(limit: int | None, at_least: int | None, pods_per_copy: int = 1) -> int:
+    """Return the most copies to schedule one at a time: `limit`, or else a default that `at_least` can raise."""
+    wanted = max(DEFAULT_FILL_PODS // pods_per_copy, at_least or 1) if limit is None else limit
+    return min(wanted, MAX_CREATED_PODS // pods_per_copy)
+
+
+async def _schedule(
+    simulation: Simulation, created: Iterator[Pod | Rejection], limit: int, progress: Progress
+) -> _Tally:
+    """Schedule copies one at a time, until one fails or `limit` are placed."""
+    where: Counter[str] = Counter()
+    for number, copy in zip(range(1, limit + 1), created, strict=False):
+        if isinstance(copy, Rejection):
+            return _Tally(where, ended=True, rejection=copy.message)
+        attempt = await simulation.attempt(copy)
+        if not attempt.node:
+            return _Tally(where, ended=True, last=attempt.decision)
+        where[attempt.node] += 1
+        if number % _PROGRESS_INTERVAL == 0:
+            progress("filling", number, limit)
+    return _Tally(where)
+
+
+def _count(
+    simulation: Simulation,
+    world: World,
+    first: Pod,
+    probe: Decision,
+    created: Iterator[Pod | Rejection],
+    limit: int | None,
+    progress: Progress,
+) -> _Tally | None:
+    """Count the copies of `first`, which is in `world` and countable. Return None if they should be scheduled instead.
+
+    If a quota or `limit` ends the count before the nodes are full, only scheduling shows which nodes get the copies.
+    """
+    counts, quotas = copies_by_row(probe), world.index(QuotaLedger)
+    capacity = sum(counts.values())
+    most = capacity if limit is None else min(capacity, limit)
+    total = 1 + quotas.room_for(first, most - 1)
+    if not most or total < min(capacity, DEFAULT_FILL_PODS):
+        return None
+    tally, done = _Tally(estimated=total < capacity, ended=total != limit), 0
+    for row, count in proportional_share(counts, total).items():
+        if count:
+            occupy(probe, row, count)
+            tally.where[simulation.scheduler.state.nodes.name(row)] = count
+            done += count
+            progress("filling", done, total)
+    quotas.charge(first, total - 1)
+    if tally.ended and isinstance(following := next(created), Rejection):
+        tally.rejection = following.message
+    elif tally.ended:
+        tally.last = _probe(simulation, first)
+    return tally
 
 
 def _probe(simulation: Simulation, pod: Pod) -> Decision | None:
@@ -216,51 +259,24 @@ def _columns(simulation: Simulation, pod: Pod, probe: Decision | None) -> _FreeR
     return _FreeResources(simulation, info.usage.requests, rows)
 
 
-def _depends_only_on_resources(simulation: Simulation, pod: Pod, probe: Decision) -> bool:
-    """Return whether free resources alone limit a node's copies, so that a copy never affects another node."""
-    scheduler = simulation.scheduler
-    profile = scheduler.profiles[probe.cycle.pod.scheduler_name]
-    spec = pod.spec
-    if not probe.filtered or scheduler.state.nominations or profile.permit or profile.extenders:
-        return False
-    if spec.scheduling_gates or spec.volumes or spec.resource_claims or spec.scheduling_group:
-        return False
-    return {plugin.name for plugin in probe.cycle.filters} <= _NODE_LOCAL_FILTERS
-
-
-def _place_all(
-    simulation: Simulation, pod: Pod, columns: _FreeResources, where: Counter[str], progress: Progress
-) -> None:
-    """Put as many copies on each node as fit, directly into the scheduler's cache."""
-    state = simulation.scheduler.state
-    info = state.info(simulation.adopted(pod))
-    counts = columns.copies()
-    total, done = int(counts.sum()), 0
-    for row, count in zip(columns.rows.tolist(), counts.tolist(), strict=True):
-        node = state.nodes.name(row)
-        for number in range(done + 1, done + count + 1):
-            name = f"{info.name}-copy-{number}"
-            uid = f"copy/{info.namespace}/{name}"
-            state.set_pod(replace(info, uid=uid, name=name, node_name=node))
-        if count:
-            where[node] += count
-            done += count
-            progress("filling", done, total)
-
-
 def _room(columns: _FreeResources, before: Mapping[str, Int64s]) -> list[Room]:
     after = columns.free()
     return [
         Room(
             resource=name,
             a_copy=amount,
-            free_before=int(np.maximum(before[name], 0).sum()),
-            free_after=int(np.maximum(after[name], 0).sum()),
-            enough_for=int((np.maximum(before[name], 0) // amount).sum()),
+            free_before=_total(before[name]),
+            free_after=_total(after[name]),
+            enough_for=_total(before[name] // amount),
             short_on=int(np.count_nonzero((after[name] < amount) & columns.listed.get(name, True))),
         )
         for name, amount in columns.amounts.items()
     ]
+
+
+def _total(amounts: Int64s) -> int:
+    """Return the sum of the positive amounts, which can exceed 64 bits."""
+    return sum(np.maximum(amounts, 0).tolist())
 
 
 def _device_room(

@@ -51,6 +51,11 @@ def create_copies(world: World, pod: Pod, workload: Workload | None) -> Iterator
             yield replace(result, spec=replace(result.spec, node_name="", preemption_policy="Never"))
 
 
+def has_same_labels(workload: Workload | None) -> bool:
+    """Return whether all copies have the same labels, which is not so if each has an ordinal or an index."""
+    return workload is None or not (workload.kind == STATEFUL_SET or workload.indexed)
+
+
 def _pod_copies(world: World, pod: Pod) -> Iterator[Pod | Rejection]:
     namespace, name = key_of(pod)
     metadata = replace(pod.metadata, uid="", creation_timestamp=None, deletion_timestamp=None)

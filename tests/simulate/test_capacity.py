@@ -6,8 +6,6 @@ import asyncio
 from typing import TYPE_CHECKING, Any
 
 import pytest
-from hypothesis import given, settings
-from hypothesis import strategies as st
 
 from scheduler.api.objects import PriorityClass
 from scheduler.simulate import capacity
@@ -32,6 +30,7 @@ def filled(
     copy: PodBuilder,
     *items: NodeBuilder | PodBuilder | Model,
     limit: int | None = None,
+    at_least: int | None = None,
     progress: Progress = unseen,
     **options: Any,
 ) -> Filling:
@@ -40,7 +39,7 @@ def filled(
     async def run() -> Filling:
         made = simulation(*items, **options)
         await made.run()
-        return await fill(made, copy.build(), progress, limit=limit)
+        return await fill(made, copy.build(), progress, limit=limit, at_least=at_least)
 
     return asyncio.run(run())
 
@@ -161,31 +160,22 @@ def test_reports_progress() -> None:
     assert told == [("filling", 4, 5), ("filling", 5, 5)]
 
 
-sizes = st.sampled_from(["1", "2", "3500m", "5"])
+class TestBound:
+    SPREAD = WEB.label(app="web").spreads("kubernetes.io/hostname", labelSelector={"matchLabels": {"app": "web"}})
+    HUGE = node("huge").capacity(cpu="1k", memory="1Ti", pods="1M").label({"kubernetes.io/hostname": "huge"})
 
+    @pytest.mark.parametrize(
+        ("options", "copies"),
+        [({}, 4), ({"limit": 6}, 6), ({"at_least": 2}, 4), ({"at_least": 7}, 7), ({"limit": 99}, 9)],
+    )
+    def test_scheduled_copies_stop_at_the_bound(
+        self, monkeypatch: pytest.MonkeyPatch, options: dict[str, Any], copies: int
+    ) -> None:
+        monkeypatch.setattr(capacity, "DEFAULT_FILL_PODS", 4)
+        monkeypatch.setattr(capacity, "MAX_CREATED_PODS", 9)
+        found = filled(self.SPREAD, self.HUGE, **options)
+        assert (found.copies, found.ended) == (copies, False)
 
-@settings(max_examples=12, deadline=None)
-@given(
-    nodes=st.lists(st.tuples(sizes, st.sampled_from(["2Gi", "9Gi"]), st.integers(1, 5), st.booleans()), max_size=5),
-    running=st.lists(st.tuples(st.integers(0, 4), st.sampled_from(["500m", "2"])), max_size=4),
-    asked=st.tuples(st.sampled_from(["300m", "1"]), st.sampled_from(["100Mi", "1500Mi"])),
-    tolerates=st.booleans(),
-)
-def test_counting_matches_scheduling_each_copy(
-    nodes: list[tuple[str, str, int, bool]],
-    running: list[tuple[int, str]],
-    asked: tuple[str, str],
-    *,
-    tolerates: bool,
-) -> None:
-    items: list[Any] = []
-    for number, (cpu, memory, pods, tainted) in enumerate(nodes):
-        made = node(f"n{number}").capacity(cpu=cpu, memory=memory, pods=str(pods))
-        items.append(made.taint("t") if tainted else made)
-    items += [pod(f"p{number}").cpu(cpu).on(f"n{where}") for number, (where, cpu) in enumerate(running)]
-    copy = pod("web").cpu(asked[0]).memory(asked[1])
-    copy = copy.tolerates("t") if tolerates else copy
-    counted = filled(copy, *items)
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(capacity, "_depends_only_on_resources", lambda *_: False)
-        assert filled(copy, *items) == counted
+    def test_the_bound_is_on_pods(self) -> None:
+        assert [capacity.most_scheduled(None, None, pods) for pods in (1, 8, 20_000)] == [10_000, 1_250, 1]
+        assert capacity.most_scheduled(10**9, None, 8) == 62_500

@@ -50,6 +50,8 @@ def _table(filling: Filling, changes: Sequence[str], *, wide: bool = False) -> N
         parts += [Styled(""), Grid(("NODE", "COPIES"), [(node, str(n)) for node, n in shown], frozenset((1,)))]
         if len(shown) < len(filling.where):
             parts.append(Styled(f"and {len(filling.where) - len(shown)} more nodes (-o wide shows all)", "dim"))
+    if filling.where_estimated:
+        parts.append(Styled("The total is exact. The copies per node are one placement that fits.", "dim"))
     show(sys.stdout, parts)
 
 
@@ -62,7 +64,7 @@ def _headline(filling: Filling) -> str:
         return f"No copy of {filling.pod} fits on any of {filling.nodes:,} nodes."
     text = f"{count}, on {nodes:,} of {filling.nodes:,} nodes"
     if not filling.ended:
-        return f"At least {text}; stopped at the limit."
+        return f"At least {text}; stopped at the limit (see --fill-limit)."
     if not filling.binds:
         return f"{text}. Resources are not the limit."
     short = next(each.short_on for each in filling.room if each.resource == filling.binds)

@@ -233,7 +233,10 @@ def _run_fill(
 
     async def run() -> Filling:
         checks.add(world, simulation, await simulation.run(lambda done, total: progress("scheduling", done, total)))
-        return await fill(simulation, pod, progress, limit=namespace.fill_limit, workload=workload, findings=findings)
+        limit, at_least = namespace.fill_limit, namespace.at_least
+        return await fill(
+            simulation, pod, progress, limit=limit, at_least=at_least, workload=workload, findings=findings
+        )
 
     try:
         filling = asyncio.run(run())

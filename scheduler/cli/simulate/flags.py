@@ -204,7 +204,13 @@ def _add_filling(group: argparse._ArgumentGroup) -> None:
         metavar="POD.yaml",
         help="report how many copies of this pod (or this workload's pod) fit, where, and what limits them",
     )
-    group.add_argument("--fill-limit", type=whole(least=1), default=None, metavar="N", help="stop at N copies")
+    group.add_argument(
+        "--fill-limit",
+        type=whole(least=1),
+        default=None,
+        metavar="N",
+        help="stop at N copies (default: none if they can be counted, 10,000 pods if each must be scheduled)",
+    )
     group.add_argument(
         "--at-least", type=whole(least=1), default=None, metavar="N", help="exit with 1 if fewer than N copies fit"
     )

@@ -72,6 +72,28 @@ class QuotaLedger:
                 figures = f"requested: {requested_text}, used: {used_text}, limited: {limit_text}"
                 raise ForbiddenError(_STEP, f"exceeded quota: {quota.metadata.name}, {figures}")
 
+    def room_for(self, pod: Pod, most: int) -> int:
+        """Return how many more pods like this one the quotas allow, up to `most`."""
+        amounts = [
+            (parse(quota.status.used[name]), amount, parse(quota.status.hard[name]))
+            for quota, usage in self._charges(pod)
+            for name, amount in usage.items()
+        ]
+        least = 0
+        while least < most:  # a binary search, because quantities have no division
+            count = (least + most + 1) // 2
+            if any(used + _times(amount, count) > hard for used, amount, hard in amounts):
+                most = count - 1
+            else:
+                least = count
+        return least
+
+    def charge(self, pod: Pod, count: int) -> None:
+        """Charge the quotas for `count` pods like this one, which are not in the world."""
+        for quota, usage in self._charges(pod):
+            used = parsed(quota.status.used)
+            self._store(quota, {name: used[name] + _times(amount, count) for name, amount in usage.items()})
+
     def _charges(self, item: Pod | PersistentVolumeClaim | ResourceClaim) -> list[tuple[ResourceQuota, Amounts]]:
         """Return the quotas that cover the object, each with the object's nonzero usage of what it limits."""
         keys = self._keys.get(item.metadata.namespace or "default")
@@ -87,3 +109,7 @@ class QuotaLedger:
     def _store(self, quota: ResourceQuota, amounts: Amounts) -> None:
         used = quota.status.used | {name: str(amount) for name, amount in amounts.items()}
         self._world.put(replace(quota, status=replace(quota.status, used=used)))
+
+
+def _times(amount: Quantity, count: int) -> Quantity:
+    return Quantity(amount.unscaled * count, amount.scale, big=True, form=amount.format)

@@ -59,6 +59,20 @@ class TestFill:
         assert self.fill(run, "--fill-limit", "2") == 0
         assert run.out.startswith("At least 2 copies of default/job fit, on ")
 
+    @pytest.mark.parametrize(
+        ("flags", "headline", "is_estimated"),
+        [
+            ([], "3,000,000 copies of default/job fit, on 3 of 3 nodes. pods runs out first", False),
+            (["--fill-limit", "2000000"], "At least 2,000,000 copies of default/job fit, on 3 of 3 nodes", True),
+        ],
+    )
+    def test_counts_millions_of_copies(self, run: Run, flags: list[str], headline: str, *, is_estimated: bool) -> None:
+        node = "{apiVersion: v1, kind: Node, metadata: {name: NAME}, status: {allocatable: {cpu: 9M, pods: 1M}}}"
+        nodes = run.write("c.yaml", "\n---\n".join(node.replace("NAME", name) for name in "abc"))
+        assert run("-f", nodes, "--fill", run.write("pod.yaml", self.POD), *flags) == 0
+        assert run.out.startswith(headline)
+        assert ("The copies per node are one placement that fits." in run.out) == is_estimated
+
     def test_at_least_sets_the_exit_status(self, run: Run) -> None:
         assert self.fill(run, "--at-least", "5") == 0
         assert self.fill(run, "--at-least", "6") == 1
