@@ -82,7 +82,7 @@ def test_the_api_server_accepts_every_object(helm: Helm, values: list[str], cont
 
 
 def test_the_api_server_accepts_the_plain_manifests_and_the_examples(control_plane: ControlPlane) -> None:
-    files = [ROOT / "deploy" / "berth.yaml", *EXAMPLES.glob("*.yaml"), *EXAMPLES.glob("kubectl/*.yaml")]
+    files = [ROOT / "deploy" / "berth.yaml", *EXAMPLES.glob("*.yaml"), EXAMPLES / "kubectl"]
     for file in files:
         documents = list(yaml.safe_load_all(file.read_text()))
         told = control_plane.kubectl("apply", "--dry-run=server", "--validate=strict", "-f", str(file))

@@ -41,3 +41,9 @@ def steps(page: str, heading: str = "") -> list[Step]:
     blocks = "".join(token.content for token in tokens if token.info == "console")
     parts = re.split(r"^\$ ", re.sub(r"\\\n *", "", blocks), flags=re.MULTILINE)[1:]
     return [Step(*part.split("\n", 1)) for part in parts]
+
+
+def shell_lines(page: Path) -> list[str]:
+    """Return the lines of a page's indented code blocks, without their comments."""
+    blocks = (token.content for token in MarkdownIt().parse(page.read_text("utf-8")) if token.type == "code_block")
+    return [line.partition(" # ")[0].strip() for block in blocks for line in block.splitlines() if line]

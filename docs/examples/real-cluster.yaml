@@ -1,4 +1,4 @@
-# A Deployment for a real cluster in which Berth runs: kubectl apply -f deploy/examples/kubectl/web.yaml
+# For a real cluster in which Berth runs: kubectl apply -f docs/examples/real-cluster.yaml
 apiVersion: v1
 kind: Service
 metadata:
@@ -41,3 +41,18 @@ spec:
             requests:
               cpu: 100m
               memory: 64Mi
+---
+# A Pod that no node has room for: kubectl describe pod huge shows the reasons that Berth gives.
+apiVersion: v1
+kind: Pod
+metadata:
+  name: huge
+spec:
+  schedulerName: berth
+  containers:
+    - name: huge
+      image: busybox:1.37
+      command: [sleep, infinity]
+      resources:
+        requests:
+          cpu: "1000"
