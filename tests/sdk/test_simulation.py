@@ -52,3 +52,11 @@ def test_both_node_views_take_resource_names(resource, amounts):
     nodes, one = sdk.NodeView(cluster.nodes), sdk.NodeInfoView(cluster, 0)
     assert (*nodes.allocatable(resource), *nodes.requested(resource)) == amounts
     assert (one.allocatable(resource), one.requested(resource)) == amounts
+
+
+def test_result_counts_the_pods_of_each_workload():
+    spec = {"replicas": 2, "template": {"spec": {"containers": [{"name": "c"}]}}}
+    deployment = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": spec}
+    for config, available in ((None, 0), (CONFIG, 2)):
+        [web] = sdk.simulate([NODE, deployment], config=config).workloads
+        assert (web.workload, web.desired, web.available) == ("Deployment default/web", 2, available)
