@@ -44,7 +44,7 @@ function banner(summary) {
     `section.outcome.${tone}`,
     {},
     el("h2", {}, el("span", { "aria-hidden": "true" }, `${sign} `), title),
-    el("p", {}, summary.verdict.summary),
+    failureCount(summary) === 0 ? el("p", {}, summary.verdict.summary) : null,
     checks.length > 0 ? el("ul.checks", { "aria-label": "Checks" }, checks) : null,
   );
 }
