@@ -18,7 +18,7 @@ from scheduler.explain.pod_view import PENDING, UNKNOWN
 from scheduler.explain.pod_view import SCHEDULED as PLACED
 from scheduler.explain.views import Decision, Evaluation, PodView, Summary, SummaryPage
 from scheduler.server.page.document import Document, packed, report, unpacked
-from scheduler.simulate.decisions import SCHEDULED, UNSCHEDULABLE
+from scheduler.simulate.decisions import ERROR, GATED, SCHEDULED, UNSCHEDULABLE, AllocatedDevice
 from scheduler.simulate.report_summary import ReportSummary, summarize
 from scheduler.simulate.verdict import counted
 
@@ -38,6 +38,13 @@ _TOP_NODES: Final = 20
 _REJECTED_AFTER_SELECTION: Final = "rejected after a node was selected"
 
 _encode = msgspec.json.Encoder().encode
+
+
+class _FinalPod(PodView, frozen=True, kw_only=True):
+    """A pod in the end state. `state` can be any final status, such as Lost, which `message` then explains."""
+
+    message: str = ""
+    devices: tuple[AllocatedDevice, ...] = ()
 
 
 class Report:
@@ -120,44 +127,57 @@ class Report:
     def _apply_final_results(self, decisions: Iterable[PodDecision]) -> None:
         """Update the result of a pod that was rejected at Permit, after its node was selected."""
         final_decisions = {decision.pod: decision for decision in decisions}
-        seen: set[str] = set()
+        later_uids: dict[str, str] = {}
         for index in reversed(range(len(self._summaries))):
             summary = self._summaries[index]
-            is_latest, final = summary.pod not in seen, final_decisions.get(summary.pod)
-            seen.add(summary.pod)
-            # A pod that a rollout deleted has no final decision.
-            if summary.result != SCHEDULED or final is None or (is_latest and final.node is not None):
+            later, final = later_uids.get(summary.pod), final_decisions.get(summary.pod)
+            later_uids[summary.pod] = summary.uid
+            if summary.result != SCHEDULED:
                 continue
-            result, message = (final.status, final.message) if is_latest else (UNSCHEDULABLE, _REJECTED_AFTER_SELECTION)
+            if later == summary.uid:
+                result, message = UNSCHEDULABLE, _REJECTED_AFTER_SELECTION
+            elif later is None and final is not None and final.status in (UNSCHEDULABLE, ERROR):
+                result, message = final.status, final.message
+            else:
+                continue  # It was bound, even if it was evicted or deleted afterwards.
             self._summaries[index] = replace(summary, result=result, node="", message=message)
             path = f"decisions/{summary.id}"
             view = msgspec.json.decode(unpacked(self._answers[path]), type=Decision)
             self._answers[path] = packed(_encode(replace(view, summary=self._summaries[index])))
 
     def _pods(self, simulation: Simulation, decisions: Iterable[PodDecision]) -> Iterable[PodView]:
-        """Build the views of attempted and pending pods. The web UI looks up their decisions separately."""
+        """Build the views of all pods with an attempt or a decision. The web UI looks up their decisions separately."""
         tried: dict[str, list[Summary]] = {}
         for summary in reversed(self._summaries):
             tried.setdefault(summary.pod, []).append(summary)
         queue = simulation.scheduler.queue
         waiting = {entry.pod.key: entry for entries in queue.pending().values() for entry in entries}
-        remaining = {decision.pod for decision in decisions} | waiting.keys()
-        for key in {**tried, **waiting}:
+        final = {decision.pod: decision for decision in decisions}
+        for key in {**tried, **waiting, **final}:
             attempts = tuple(tried.get(key, ()))
-            entry = waiting.get(key)
-            placed = key in remaining and entry is None and attempts[0].result == SCHEDULED
-            yield PodView(
+            entry, decision = waiting.get(key), final.get(key)
+            state = PENDING if entry is not None else _state(decision)
+            yield _FinalPod(
                 pod=key,
                 uid=attempts[0].uid if attempts else "",
-                state=PLACED if placed else PENDING if key in remaining else UNKNOWN,
+                state=state,
+                message=decision.message if decision is not None and state not in (PLACED, PENDING) else "",
+                devices=decision.devices if decision is not None else (),
                 profile=attempts[0].profile if attempts else "",
-                node=attempts[0].node if placed else "",
+                node=(decision.node or "") if decision is not None else "",
                 priority=entry.pod.priority if entry is not None else 0,
                 queue=place_of(simulation.scheduler, entry) if entry is not None else "",
                 attempts=len(attempts),
                 waits_for=_waits_for(entry),
                 decisions=attempts,
             )
+
+
+def _state(decision: PodDecision | None) -> str:
+    """Return the state of a pod's page. A pod that a rollout deleted has no final decision."""
+    if decision is None:
+        return UNKNOWN
+    return PENDING if decision.status in (UNSCHEDULABLE, ERROR, GATED) else decision.status
 
 
 def _waits_for(entry: QueuedPod | None) -> tuple[str, ...]:

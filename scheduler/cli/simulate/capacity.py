@@ -9,6 +9,7 @@ from scheduler.api.quantity_display import exact_quantity
 from scheduler.cli.simulate.findings import print_structured
 from scheduler.explain.text.grid import Grid, Part, Styled, show
 from scheduler.simulate.capacity import DEVICES
+from scheduler.simulate.verdict import counted
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -49,7 +50,9 @@ def _table(filling: Filling, changes: Sequence[str], *, wide: bool = False) -> N
         shown = list(filling.where.items())[: None if wide else _MAX_NODES_SHOWN]
         parts += [Styled(""), Grid(("NODE", "COPIES"), [(node, str(n)) for node, n in shown], frozenset((1,)))]
         if len(shown) < len(filling.where):
-            parts.append(Styled(f"and {len(filling.where) - len(shown)} more nodes (-o wide shows all)", "dim"))
+            parts.append(
+                Styled(f"and {counted(len(filling.where) - len(shown), 'more node')} (-o wide shows all)", "dim")
+            )
     if filling.where_estimated:
         parts.append(Styled("The total is exact. The copies per node are one placement that fits.", "dim"))
     show(sys.stdout, parts)
@@ -61,17 +64,20 @@ def _headline(filling: Filling) -> str:
     if filling.rejected:
         return f"{count}. Admission rejects the next: {filling.message}"
     if not copies:
-        return f"No copy of {filling.pod} fits on any of {filling.nodes:,} nodes."
-    text = f"{count}, on {nodes:,} of {filling.nodes:,} nodes"
+        where = "the only node" if filling.nodes == 1 else f"any of {filling.nodes:,} nodes"
+        return f"No copy of {filling.pod} fits on {where}."
+    text = f"{count}, on {nodes:,} of {counted(filling.nodes, 'node')}"
     if not filling.ended:
         return f"At least {text}; stopped at the limit (see --fill-limit)."
     if not filling.binds:
         return f"{text}. Resources are not the limit."
     short = next(each.short_on for each in filling.room if each.resource == filling.binds)
-    share = f"{short:,} of the {filling.fitted_at_first:,} nodes"
+    share = f"{short:,} of the {filling.fitted_at_first:,} nodes {'has' if short == 1 else 'have'}"
+    if filling.fitted_at_first == 1:
+        share = "that node has"
     if filling.binds == DEVICES:
-        return f"{text}. Devices run out first: {share} have too few left."
-    return f"{text}. {filling.binds} runs out first: {share} have too little left."
+        return f"{text}. Devices run out first: {share} too few left."
+    return f"{text}. {filling.binds} runs out first: {share} too little left."
 
 
 def _node_names(reason: Reason) -> str:

@@ -245,7 +245,7 @@ def _run_fill(
     checks.extend(findings)
     results = checks.results()
     if namespace.at_least is not None:
-        results.append(at_least_result(namespace.at_least, filling.copies))
+        results.append(at_least_result(namespace.at_least, filling.copies, ended=filling.ended))
     verdict = _verdict(setting, checks, results)
     return lambda: print_filling(namespace.output, filling, changes, checks.findings, verdict), verdict
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import sys
 from typing import TYPE_CHECKING, Final
 
@@ -9,6 +10,8 @@ from scheduler.cli.simulate.findings import print_structured
 from scheduler.cli.simulate.groups import comparison_parts, differing
 from scheduler.cli.simulate.output import STRUCTURED
 from scheduler.explain.text.grid import Grid, Part, Styled, show
+from scheduler.simulate.compare import RUNNING
+from scheduler.simulate.decisions import SCHEDULED
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -106,16 +109,23 @@ def _row(moved: Moved) -> tuple[str, str, str, str]:
 def _where(place: Place | None) -> str:
     if place is None:
         return "-"
-    return place.node or place.status.lower()
+    status = re.sub(r"(?<=.)([A-Z])", r" \1", place.status).lower()
+    if place.node is None:
+        return status
+    return place.node if _runs(place) else f"{place.node} ({status})"
+
+
+def _runs(place: Place) -> bool:
+    return place.status in (SCHEDULED, RUNNING)
 
 
 def _why(side: str, verdicts: Verdicts, moved: Moved) -> str:
     """Explain one side's choice between the two nodes: the score difference, or why the other node was rejected."""
     this_side, other_side = (moved.a, moved.b) if side == "A" else (moved.b, moved.a)
-    if this_side is None or this_side.node is None:
+    if this_side is None or this_side.node is None or not _runs(this_side):
         return f"{side}: {this_side.message}" if this_side is not None and this_side.message else ""
     own = verdicts.points.get(this_side.node)
-    if other_side is None or other_side.node is None or own is None:
+    if other_side is None or other_side.node is None or other_side.node == this_side.node or own is None:
         return ""
     other = verdicts.points.get(other_side.node)
     if other is None:

@@ -43,9 +43,11 @@ def expect_result(differences: Sequence[str]) -> CheckResult:
     return CheckResult.of("--expect", reason if differences else "")
 
 
-def at_least_result(wanted: int, copies: int) -> CheckResult:
-    """Return the result of `--at-least`."""
+def at_least_result(wanted: int, copies: int, *, ended: bool) -> CheckResult:
+    """Return the result of `--at-least`. `ended` is false if counting stopped at a limit."""
     reason = f"{counted(copies, 'copy fits', 'copies fit')}, not {wanted:,}"
+    if not ended:
+        reason = f"counting stopped at the limit of {counted(copies, 'copy', 'copies')}, before {wanted:,}"
     return CheckResult.of("--at-least", reason if copies < wanted else "")
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 import yaml
 
+from scheduler.cli.simulate.conditions import at_least_result
 from tests.cli.runs import DEPLOYMENT, Run, small_cluster
 
 URGENT = """
@@ -71,3 +72,7 @@ def test_passed_checks_are_in_the_verdict_and_print_nothing(run: Run) -> None:
 def test_a_failure_without_a_check_exits_with_0_but_is_not_ok(run: Run) -> None:
     assert run("-f", "cluster.yaml", "--drain", "n1", "-o", "json") == 0
     assert yaml.safe_load(run.out)["verdict"]["ok"] is False
+
+
+def test_at_least_does_not_present_a_limit_as_the_capacity() -> None:
+    assert at_least_result(9, 5, ended=False).reason == "counting stopped at the limit of 5 copies, before 9"

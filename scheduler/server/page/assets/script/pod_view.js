@@ -22,7 +22,7 @@ export function podView(root, { parts, query }, app) {
   const poll = app.poll(
     apiPath(["pods", namespace, name]),
     (pod) => {
-      fill(top, head(pod), about(pod), pod.state === "Pending" ? now(app, namespace, name) : null);
+      fill(top, head(pod), pod.message ? el("p.message", {}, pod.message) : null, about(pod), pod.state === "Pending" ? now(app, namespace, name) : null);
       const id = `${pod.latest?.summary.id} ${pod.latest?.summary.time}`; // each leader numbers its own attempts
       if (id === latest && !pod.podGroup) return;
       // The latest decision is drawn once, so that polling does not disturb the reader.
@@ -52,6 +52,7 @@ function about(pod) {
   const at = Date.now();
   return facts([
     ["Node", pod.node ? nodeLink(pod.node) : ""],
+    ["Devices", (pod.devices ?? []).map(({ driver, pool, device }) => `${driver}/${pool}/${device}`).join(", ")],
     ["Pod group", pod.podGroup ? groupLink(pod.podGroup) : ""],
     ["Queue", pod.queue],
     ["Yielding to", pod.yieldsTo],
