@@ -122,7 +122,7 @@ class TestInput:
         path = run.write("config.yaml", CONFIG)
         found = run.decisions("-f", run.write("c.yaml", CLUSTER), "--config", path)
         assert [decision["pod"] for decision in found] == ["default/big"]
-        assert run.err.endswith("\nSkipped because they name other schedulers: 1 of default-scheduler.\n")
+        assert run.err.startswith("Skipped because they name other schedulers: 1 of default-scheduler.\n")
 
     def test_label_keys_are_merged_as_an_api_server_does(self, run: Run) -> None:
         """Anti-affinity applies only between pods of the same revision."""
