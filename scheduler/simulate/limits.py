@@ -10,6 +10,8 @@ MAX_CREATED_PODS: Final = 500_000
 """The maximum number of pods that all workloads and changes create together."""
 DEFAULT_FILL_PODS: Final = 10_000
 """The number of pods that `--fill` schedules one at a time unless it is asked for more."""
+MAX_ROLES: Final = 50_000
+"""The maximum number of roles, such as a JobSet's Jobs, that all objects of described kinds have together."""
 MAX_ADDED_NODES: Final = 20_000
 """The maximum number of nodes that all changes add together."""
 MAX_UNPACKED_BYTES: Final = 1 << 30

@@ -71,6 +71,21 @@ class JobProgress(msgspec.Struct, frozen=True):
     ended_indexes: _Indexes = ""
 
 
+class Role(msgspec.Struct, frozen=True):
+    """What sets a role of a described kind apart from a ReplicaSet.
+
+    `controller` owns its pods, and `is_direct` is whether that is the described object. `pod_name` is the stem of the
+    pods' names. `numbered` pods end in their index, which is also the value of their `index_labels`.
+    """
+
+    controller: OwnerReference
+    is_direct: bool
+    pod_name: str
+    numbered: bool = False
+    index_labels: tuple[str, ...] = ()
+    recreates: bool = True
+
+
 class _Template(msgspec.Struct, frozen=True, rename="camel"):
     metadata: dict[str, Any] | None = None
     spec: dict[str, Any] | None = None
@@ -178,6 +193,8 @@ class Workload(msgspec.Struct, frozen=True):
     """Whether a Job's `managedBy` names another controller."""
     progress: JobProgress = JobProgress()
     concurrency: str = ""
+    role: Role | None = None
+    """Set if this is a role of a described kind. Its name is then NAME:ROLE, and `selector` finds its pods."""
 
     @property
     def key(self) -> WorkloadKey:
@@ -187,6 +204,8 @@ class Workload(msgspec.Struct, frozen=True):
     @property
     def reference(self) -> OwnerReference:
         """The owner reference of the objects that it controls."""
+        if self.role is not None:
+            return self.role.controller
         version = API_VERSIONS[self.kind]
         return OwnerReference(api_version=version, kind=self.kind, name=self.name, uid=self.uid, controller=True)
 

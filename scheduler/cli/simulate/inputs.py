@@ -149,7 +149,6 @@ def compares(namespace: argparse.Namespace) -> bool:
 def read_input(namespace: argparse.Namespace, progress: Progress) -> Manifests:
     """Read the live cluster if requested, and then the files, which override it. Raises ManifestError."""
     from scheduler.simulate.inputs.manifests import Manifests, read_manifests
-    from scheduler.simulate.inputs.rejections import missing_runtime_classes
 
     found = Manifests()
     if namespace.from_cluster:
@@ -175,8 +174,6 @@ def read_input(namespace: argparse.Namespace, progress: Progress) -> Manifests:
         found.left_out.update(live.left_out)
     found.namespace = namespace.namespace or found.namespace
     read_manifests(namespace.filename, over=found, progress=progress, recursive=namespace.recursive)
-    if namespace.from_cluster:
-        found.findings += missing_runtime_classes(found)
     if "poddisruptionbudgets" in found.left_out and any(flag == "--drain" for flag, _ in namespace.changes):
         found.findings.append(found.noted("--drain", "Disruption budgets were not read, and may block the drain."))
     found.check_anonymized(has_other_input=bool(namespace.fill))
@@ -185,6 +182,8 @@ def read_input(namespace: argparse.Namespace, progress: Progress) -> Manifests:
 
 def read_declared(namespace: argparse.Namespace, manifests: Manifests, kinds: Sequence[Kind[Any]]) -> None:
     """Add the objects of plugin-declared kinds from the cluster and the files. Raises ManifestError."""
+    from scheduler.simulate.inputs.rejections import missing_runtime_classes
+
     live: list[Any] = []
     if namespace.from_cluster and kinds:
         from scheduler.simulate.inputs.live import read_kinds
@@ -192,6 +191,8 @@ def read_declared(namespace: argparse.Namespace, manifests: Manifests, kinds: Se
         live, notes = asyncio.run(read_kinds(namespace.kubeconfig, namespace.context, kinds))
         manifests.findings += [manifests.noted("the cluster", note) for note in notes]
     manifests.declare(kinds, live)
+    if namespace.from_cluster:
+        manifests.findings += missing_runtime_classes(manifests)
 
 
 def base_world(manifests: Manifests) -> tuple[World, list[str]]:
@@ -199,9 +200,12 @@ def base_world(manifests: Manifests) -> tuple[World, list[str]]:
     from scheduler.simulate.admission import AdmissionError
     from scheduler.simulate.inputs.manifests import ManifestError
     from scheduler.simulate.whatif.scale import make_missing_pods
+    from scheduler.simulate.whatif.scale_described import DescribedObjects
     from scheduler.simulate.world import World
 
     world = World(manifests.objects, manifests.workloads.values(), now=time.time())
+    described = world.index(DescribedObjects)
+    described.inventory, described.decode = manifests.custom, manifests.decode_generated
     try:
         return world, make_missing_pods(world)
     except AdmissionError as exc:
@@ -220,11 +224,11 @@ def changed_world(namespace: argparse.Namespace, manifests: Manifests) -> tuple[
     for flag, value in namespace.changes:
         if flag == "--scale" and namespace.namespace and value.count("/") == 1:
             value = value.replace("/", f"/{namespace.namespace}/")
-        descriptions.append(_change(flag, value).apply(world))
+        descriptions.append(_change(flag, value, manifests).apply(world))
     return world, [*descriptions, *(f"set {text}" for text in namespace.settings)]
 
 
-def _change(flag: str, value: str) -> Change:
+def _change(flag: str, value: str, manifests: Manifests) -> Change:
     from scheduler.simulate.whatif import nodes, parse
 
     parsers: Mapping[str, Callable[[str], Change]] = {
@@ -234,7 +238,7 @@ def _change(flag: str, value: str) -> Change:
         "--cordon": nodes.Cordon,
         "--uncordon": nodes.Uncordon,
         "--remove-taint": parse.parse_remove_taint,
-        "--scale": parse.parse_scale,
+        "--scale": lambda text: parse.parse_scale(text, manifests.custom.catalog),
         "--reschedule": nodes.Reschedule,
     }
     return parsers[flag](value)

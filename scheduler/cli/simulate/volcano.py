@@ -12,6 +12,7 @@ from scheduler.cli.simulate.snapshot import save_snapshot
 from scheduler.config.volcano.load import load_conf
 from scheduler.simulate.volcano.inputs import check_objects, trim_objects, with_volcano_kinds
 from scheduler.simulate.whatif.parse import parse_scale
+from scheduler.simulate.whatif.scale import Scale
 from scheduler.simulate.world import key_of
 from scheduler.volcano.kinds import JOBS
 
@@ -47,6 +48,10 @@ def read_objects(namespace: argparse.Namespace, manifests: Manifests, declared: 
     read_declared(namespace, manifests, with_volcano_kinds(declared))
     check_objects(manifests, namespace.volcano_scheduler_name)
     jobs = [key_of(item) for item in manifests.objects if isinstance(item, JOBS.resource.type)]
-    for scale in (parse_scale(value) for flag, value in namespace.changes if flag == "--scale"):
+    for scale in (
+        parse_scale(value, manifests.custom.catalog) for flag, value in namespace.changes if flag == "--scale"
+    ):
+        if not isinstance(scale, Scale):
+            continue
         if scale.kind == "Job" and any(name == scale.name and scale.namespace in ("", where) for where, name in jobs):
             raise UsageError(f"--scale cannot change the Volcano Job {scale.name}: edit the replicas of its tasks")

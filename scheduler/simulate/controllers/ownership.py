@@ -13,6 +13,7 @@ from scheduler.api.objects import (
 )
 from scheduler.api.owners import controller_of
 from scheduler.api.selectors import compile_label_selector
+from scheduler.simulate.controllers.role_index import RoleIndex
 from scheduler.simulate.revision import (
     TEMPLATE_HASH,
 )
@@ -38,6 +39,7 @@ class Ownership:
         self._pods: dict[WorkloadKey, dict[Key, Pod]] = defaultdict(dict)
         self._orphans: dict[tuple[str, ...], dict[Key, Pod]] = defaultdict(dict)
         self._groups: dict[Key, list[dict[Key, Pod]]] = {}
+        self._roles = RoleIndex()
         self.created = 0
         """The number of pods that controllers and added nodes have created."""
         self.findings: set[Finding] = set()
@@ -62,7 +64,7 @@ class Ownership:
                 group[key] = new
 
     def owners(self, pod: Pod) -> list[WorkloadKey]:
-        """Return the pod's controller, followed by its Deployment if it has one."""
+        """Return the pod's controller, followed by its Deployment or its role if it has one."""
         owner = controller_of(pod.metadata)
         if owner is None:
             return []
@@ -72,6 +74,8 @@ class Ownership:
         keys = [(kind, namespace, owner.name)]
         if kind == REPLICA_SET and (name := self._deployment((namespace, owner.name), pod)):
             keys.append((DEPLOYMENT, namespace, name))
+        elif (role := self._roles.find(pod, owner)) is not None and role not in keys:
+            keys.append(role)
         return keys
 
     def workload(self, key: WorkloadKey) -> Workload | None:
@@ -90,6 +94,10 @@ class Ownership:
     def pods(self, key: WorkloadKey) -> list[Pod]:
         """Return a workload's unfinished pods, including terminating ones."""
         return list(self._pods.get(key, {}).values())
+
+    def has_had_pods(self, key: WorkloadKey) -> bool:
+        """Return whether a workload has or had an unfinished pod."""
+        return key in self._pods
 
     def names(self, kind: str) -> list[Key]:
         """Return the workloads of a kind that have a template or pods."""
@@ -116,6 +124,7 @@ class Ownership:
 
     def _register(self, workload: Workload, position: int) -> None:
         self._positions[workload.key] = position
+        self._roles.add(workload)
         if workload.owner:
             self._children[workload.owner, workload.namespace, workload.owner_name].append(workload.key)
 

@@ -13,6 +13,7 @@ from scheduler.simulate.controllers.daemon_set import DaemonSetController
 from scheduler.simulate.controllers.deployment import DeploymentController
 from scheduler.simulate.controllers.job import JobController
 from scheduler.simulate.controllers.ownership import Ownership
+from scheduler.simulate.controllers.role import NumberedRoleController, RoleController
 from scheduler.simulate.controllers.stateful_set import StatefulSetController
 from scheduler.simulate.findings import Finding, FindingKind
 from scheduler.simulate.limits import MAX_CREATED_PODS, MAX_REPLICAS, over_limit
@@ -40,6 +41,8 @@ _CONTROLLERS: Final[dict[str, type[Controller]]] = {
 
 def controller_for(world: World, workload: Workload) -> Controller:
     """Return the controller of a workload; for a CronJob, that of its next Job."""
+    if workload.role is not None:
+        return (NumberedRoleController if workload.role.numbered else RoleController)(world, workload)
     if workload.kind == CRON_JOB:
         workload = next_job(workload)
     return _CONTROLLERS.get(workload.kind, Controller)(world, workload)

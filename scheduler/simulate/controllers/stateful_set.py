@@ -33,7 +33,7 @@ from scheduler.simulate.workloads import (
 from scheduler.simulate.world import key_of
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
+    from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 _ORDINAL: Final = re.compile(r"(.*)-([0-9]{1,10})")
 _POD_NAME: Final = "statefulset.kubernetes.io/pod-name"
@@ -126,23 +126,12 @@ class StatefulSetController(Controller):
 
     def _claims_of(self, pod: Pod) -> Iterator[PersistentVolumeClaim]:
         selected = (self.workload.selector or LabelSelector()).match_labels
-        for claim in self._claim_templates.values():
-            meta = claim.metadata
-            meta = replace(meta, name=f"{meta.name}-{pod.metadata.name}", uid="", labels=meta.labels | selected)
-            yield replace(claim, metadata=meta, status=PersistentVolumeClaimStatus(phase="Pending"))
+        return claims_for(pod, self._claim_templates.values(), selected)
 
     def _for_slot(self, pod: Pod, slot: Slot) -> Pod:
         name = f"{self.workload.name}-{slot}"
         pod = with_labels(self._named(pod, name), {_POD_NAME: name, _POD_INDEX: str(slot)})
-        volumes = [
-            Volume(
-                name=volume,
-                persistent_volume_claim=PersistentVolumeClaimVolumeSource(claim_name=f"{claim.metadata.name}-{name}"),
-            )
-            for volume, claim in self._claim_templates.items()
-        ]
-        volumes += [volume for volume in pod.spec.volumes if volume.name not in self._claim_templates]
-        return replace(pod, spec=replace(pod.spec, volumes=tuple(volumes)))
+        return with_claim_volumes(pod, self._claim_templates)
 
     def _submit(self, pod: Pod) -> Pod | Rejection:
         if (unready := self._first_unready) is not None and self.slot_of(unready) < self.slot_of(pod):
@@ -164,3 +153,24 @@ class StatefulSetController(Controller):
 
     def _keeps_revision(self, pod: Pod) -> bool:
         return self.slot_of(pod) < self._partition or self.is_current(pod)
+
+
+def claims_for(
+    pod: Pod, templates: Iterable[PersistentVolumeClaim], labels: dict[str, str]
+) -> Iterator[PersistentVolumeClaim]:
+    """Yield a pod's own claim for each template, with these labels added."""
+    for claim in templates:
+        meta = claim.metadata
+        meta = replace(meta, name=f"{meta.name}-{pod.metadata.name}", uid="", labels=meta.labels | labels)
+        yield replace(claim, metadata=meta, status=PersistentVolumeClaimStatus(phase="Pending"))
+
+
+def with_claim_volumes(pod: Pod, templates: Mapping[str, PersistentVolumeClaim]) -> Pod:
+    """Return the pod with a volume for each of its own claims. `templates` are keyed by volume name."""
+    names = {volume: f"{claim.metadata.name}-{pod.metadata.name}" for volume, claim in templates.items()}
+    volumes = [
+        Volume(name=volume, persistent_volume_claim=PersistentVolumeClaimVolumeSource(claim_name=name))
+        for volume, name in names.items()
+    ]
+    volumes += [volume for volume in pod.spec.volumes if volume.name not in templates]
+    return replace(pod, spec=replace(pod.spec, volumes=tuple(volumes)))

@@ -13,7 +13,7 @@ from scheduler.api.objects import Node, Pod, PriorityClass
 from scheduler.api.owners import controller_of
 from scheduler.api.resources import CustomObject, resource_of
 from scheduler.simulate.admission.apply import is_stored
-from scheduler.simulate.workloads import DEPLOYMENT, REPLICA_SET
+from scheduler.simulate.workloads import DEPLOYMENT, REPLICA_SET, Workload
 
 if TYPE_CHECKING:
     from collections.abc import Container, Iterator, Sequence
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 CLUSTER: Final = "the cluster"
 
 Entry = tuple[str, str, Any]
-"""The input, place and value of an object or workload."""
+"""The input, place and value of an object, a workload or a document of a described kind."""
 
 
 class Baseline:
@@ -76,7 +76,7 @@ class Baseline:
             return True
         if not isinstance(item, Model):
             if item.stored:
-                return self._is_dumped(source, item.key)
+                return self._is_dumped(source, item.key[-3:])
             return in_base and not self._mixes_in_new(source)
         metadata: Any = item.metadata  # type: ignore[attr-defined]  # every kind has it, but Model does not declare it
         if isinstance(item, CustomObject) and metadata.creation_timestamp:
@@ -104,4 +104,4 @@ def _owners(entries: Sequence[Entry]) -> set[tuple[str, str, str]]:
 
 
 def _is_owned(item: Any) -> bool:
-    return not isinstance(item, Model) and bool(item.owner)
+    return isinstance(item, Workload) and bool(item.owner)

@@ -6,6 +6,7 @@ from collections import Counter
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 from scheduler.api.meta import Model
+from scheduler.api.objects import Pod
 from scheduler.api.resources import resource_of
 from scheduler.assembly.errors import ManifestError
 from scheduler.escaping import escape_line
@@ -15,10 +16,15 @@ from scheduler.simulate.devices.claims import changes_requests
 from scheduler.simulate.findings import Finding, FindingKind
 from scheduler.simulate.inputs.baseline import CLUSTER, Baseline
 from scheduler.simulate.inputs.decoding import decode_declared
+from scheduler.simulate.inputs.described import decode_generated, manifest_findings, unread_finding
 from scheduler.simulate.inputs.directories import KUSTOMIZATION
 from scheduler.simulate.inputs.history import History
 from scheduler.simulate.inputs.kueue import kueue_findings
 from scheduler.simulate.inputs.unknown_kinds import effect_of, unknown_kind_findings
+from scheduler.simulate.kinds.description import is_description
+from scheduler.simulate.kinds.documents import Document
+from scheduler.simulate.kinds.generated import with_spec_of
+from scheduler.simulate.kinds.inventory import Inventory
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -36,6 +42,7 @@ class Manifests:
 
     - `config`: the location and value of the KubeSchedulerConfiguration.
     - `workloads`: objects with pod templates, by kind, namespace and name.
+    - `custom`: the WorkloadKinds and the objects of described kinds, which `declare` expands.
     - `skipped`: counts of objects that scheduling does not read, by kind.
     - `other_versions`: the apiVersions of the documents whose kinds are not built in.
     - `replaced`: counts of objects that replaced earlier ones, by the source of the replacement.
@@ -69,6 +76,9 @@ class Manifests:
         self.history = History()
         self.namespace = ""
         self.count = 0
+        self.custom = Inventory()
+        self._kinds: Sequence[Kind[Any]] = ()
+        self._as_read: tuple[list[Model], list[Workload]] | None = None
         self._added: list[tuple[str, str, Any]] = []
         """The input, place and value of every object and workload, including replaced ones."""
         self._objects: dict[_Key, Model] = {}
@@ -102,25 +112,76 @@ class Manifests:
         self.other_versions.add(value["apiVersion"])
 
     def declare(self, kinds: Sequence[Kind[Any]], live: Iterable[Model] = ()) -> None:
-        """Add the documents of these kinds, overriding the cluster's `live` objects. Raises ManifestError."""
+        """Add the documents of these kinds, overriding the cluster's `live` objects, and expand the described ones.
+
+        Raises ManifestError.
+        """
         for item in live:
             self._objects.setdefault(_key(item), item)
             self._added.append((CLUSTER, CLUSTER, item))
         unread = []
         unknown, self._unknown = self._unknown, []
+        self._kinds = kinds
+        for place, value in (entry for _, values in unknown for entry in values if is_description(entry[1])):
+            self.custom.describe(place, value)
         for source, values in unknown:
             self.begin(source)
             for place, value in values:
-                if (declared := decode_declared(place, value, kinds)) is not None:
-                    self.add(place, declared)
+                if self._take(place, value):
                     self.skipped -= Counter([value["kind"]])
                 else:
                     unread.append(value)
+        self._expand()
         self.findings += [*unknown_kind_findings(unread, self.history), *kueue_findings(self.history)]
         self.unsupported.update(value["kind"] for value in unread if effect_of(value))
         present = {type_ for type_, _, _ in self._objects}
         missing = [kind for kind in kinds if kind.resource.type not in present and not kind.optional]
         self.notes += [f"The input has no {kind}, which a plugin reads." for kind in missing]
+
+    def _take(self, place: str, value: dict[str, Any]) -> bool:
+        """Add a document that was set aside, and return whether anything reads it."""
+        if is_description(value):
+            return True
+        if (declared := decode_declared(place, value, self._kinds)) is not None:
+            self.add(place, declared)
+        if (document := self.custom.read(place, value)) is not None:
+            self._add_described(document)
+        return declared is not None or document is not None
+
+    def _add_described(self, document: Document) -> None:
+        key = (f"{document.key[1]}.{document.key[0]}", *document.key[2:])
+        self._register(document.place, key, document)
+        old = self.custom.objects.get(document.key)
+        if old is not None and document.stored and not old.stored:
+            message = f"its manifest is overridden by the dump in {self._input}; pass the dump first"
+            self.findings.append(Finding(FindingKind.NOT_SIMULATED, f"{document.key[1]} {'/'.join(key[1:])}", message))
+        self.custom.add(document)
+
+    def _expand(self) -> None:
+        """Add the workloads and objects that the operators of the described objects create."""
+        if not self.custom.objects:
+            return
+        self._as_read = objects, workloads = self.as_read()
+        pods = [item for item in objects if isinstance(item, Pod)]
+        result = self.custom.resolve({each.key: each for each in workloads}, pods)
+        self.findings += [*manifest_findings(self.custom), *result.findings]
+        kept = {each.key: each for each in workloads if each.key not in result.superseded}
+        self.workloads = kept | result.workloads
+        for removed in self.decode_generated(result.removed.values()):
+            self._objects.pop(_key(removed), None)
+        for key, value in result.objects.items():
+            if (item := decode_generated(value, self._kinds)) is None:
+                self.findings.append(unread_finding(key, value))
+            elif _key(item) not in self._objects or key in result.updated:
+                self._objects[_key(item)] = with_spec_of(self._objects.get(_key(item)), item)
+
+    def as_read(self) -> tuple[list[Model], list[Workload]]:
+        """Return the objects and workloads without what the described objects expand to."""
+        return self._as_read or (self.objects, list(self.workloads.values()))
+
+    def decode_generated(self, values: Iterable[dict[str, Any]]) -> list[Model]:
+        """Decode those of an expansion's objects that the configuration reads. Raises ManifestError."""
+        return [item for value in values if (item := decode_generated(value, self._kinds)) is not None]
 
     def add(self, place: str, item: Model) -> None:
         """Add an object. Raises ManifestError if the current input already has one of the same kind and name."""
@@ -179,15 +240,21 @@ class Manifests:
             self._added, self.history, snapshots=self.snapshots, directories=self.directories, has_change=has_change
         )
         before = Manifests()
+        before._kinds = self._kinds
+        used = (each for each in self.custom.objects.values() if not self.custom.is_described(each.value))
+        before.custom = self.custom.with_objects(used)
         for source, place, item in baseline.entries():
             if source != before._input:
                 before.begin(source)
-            if not isinstance(item, Model):
+            if isinstance(item, Document):
+                before.custom.objects.setdefault(item.key, item)
+            elif not isinstance(item, Model):
                 if item.key not in before.workloads:
                     before.add_workload(item)
             elif _key(item) not in before._objects:
                 before.add(place, item)
         before.findings = baseline.findings()
+        before._expand()
         return before
 
     def place_of(self, item: Model) -> str:

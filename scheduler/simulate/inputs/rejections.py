@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, Protocol
 
 from scheduler.api.admission import RuntimeClass
 from scheduler.api.objects import Pod
@@ -13,14 +13,24 @@ from scheduler.simulate.workloads import CRON_JOB, JOB, STATEFUL_SET
 from scheduler.simulate.world import key_of
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterator, Mapping
 
-    from scheduler.simulate.inputs.collection import Manifests
-    from scheduler.simulate.workloads import Workload
+    from scheduler.api.meta import Model
+    from scheduler.simulate.workloads import Workload, WorkloadKey
 
 _MAX_LENGTH: Final = {"Namespace": 63, CRON_JOB: 52, STATEFUL_SET: 63}
 _MAX_LENGTH_BEFORE_HASH: Final = 52
 """A label value has 63 characters at most, and a revision adds a hyphen and up to ten to the StatefulSet's name."""
+
+
+class _Input(Protocol):
+    left_out: dict[str, str]
+
+    @property
+    def objects(self) -> list[Model]: ...
+
+    @property
+    def workloads(self) -> Mapping[WorkloadKey, Workload]: ...
 
 
 def name_findings(kind: str, namespace: str, name: str) -> Iterator[Finding]:
@@ -43,7 +53,7 @@ def workload_findings(workload: Workload) -> Iterator[Finding]:
         yield Finding(FindingKind.NOT_CREATED, workload.title, message)
 
 
-def missing_runtime_classes(found: Manifests) -> Iterator[Finding]:
+def missing_runtime_classes(found: _Input) -> Iterator[Finding]:
     """Yield a failure for each new pod or workload that names a RuntimeClass in a live cluster that has none.
 
     Admission cannot distinguish such a cluster from a dump that omits the kind.

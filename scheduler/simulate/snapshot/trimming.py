@@ -56,6 +56,8 @@ LEFT_OUT: Final = frozenset(
         "ObjectReference.resource_version",
         "OpaqueDeviceConfiguration.parameters",
         "PodCondition.message",
+        "Role.index_labels",  # A snapshot has the described object, and not its roles.
+        "Role.pod_name",
         "StorageClass.parameters",
         "Taint.time_added",
         "VsphereVirtualDiskVolumeSource.storage_policy_id",

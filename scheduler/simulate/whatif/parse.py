@@ -4,10 +4,13 @@ from __future__ import annotations
 
 from typing import Final
 
+from scheduler.simulate.kinds.catalog import Catalog
 from scheduler.simulate.whatif.nodes import AddNodes, RemoveTaint
 from scheduler.simulate.whatif.scale import KINDS, Scale
+from scheduler.simulate.whatif.scale_described import ScaleDescribed
 from scheduler.simulate.world import ChangeError, near
 
+_UNSCALABLE: Final = ("cronjob", "cronjobs", "daemonset", "daemonsets")
 _EFFECTS: Final = ("NoSchedule", "PreferNoSchedule", "NoExecute")
 
 
@@ -21,17 +24,24 @@ def parse_add_nodes(text: str) -> AddNodes:
     return AddNodes(int(count), node)
 
 
-def parse_scale(text: str) -> Scale:
-    """Parse the KIND/[NAMESPACE/]NAME=N of `--scale`. Raises ChangeError."""
+def parse_scale(text: str, catalog: Catalog | None = None) -> Scale | ScaleDescribed:
+    """Parse the KIND/[NAMESPACE/]NAME[:ROLE]=N of `--scale`. `catalog` has the described kinds. Raises ChangeError."""
     target, separator, count = text.rpartition("=")
     parts = target.split("/")
     if not separator or not count.isdecimal() or len(parts) not in (2, 3) or not all(parts):
         raise ChangeError(f"--scale {text}: write KIND/NAME=N or KIND/NAMESPACE/NAME=N, as in deployment/web=5")
-    kind = KINDS.get(parts[0].lower().partition(".")[0])
+    namespace, catalog = parts[1] if len(parts) == 3 else "", catalog or Catalog()
+    short, _, group = parts[0].lower().partition(".")
+    kind = KINDS.get(short)
+    # The plain name of a described kind, such as Volcano's CronJob, may be that of a built-in one.
+    if (group or not (kind or short in _UNSCALABLE)) and (description := catalog.find(parts[0])) is not None:
+        name, _, role = parts[-1].partition(":")
+        return ScaleDescribed(description, namespace, name, role, int(count))
     if kind is None:
-        hint = near(parts[0].lower(), sorted({kind.lower() for kind in KINDS.values()}))
+        described = (each.workload_kind for each in catalog if each.scale)
+        hint = near(parts[0].lower(), [*sorted({kind.lower() for kind in KINDS.values()}), *map(str.lower, described)])
         raise ChangeError(f"--scale {text}: {parts[0]!r} cannot be scaled{hint}")
-    return Scale(kind, parts[1] if len(parts) == 3 else "", parts[-1], int(count))
+    return Scale(kind, namespace, parts[-1], int(count))
 
 
 def parse_remove_taint(text: str) -> RemoveTaint:

@@ -57,7 +57,7 @@ class Scale(msgspec.Struct, frozen=True):
                 f"cannot scale {self.kind} {self.name} to {self.replicas} pods; the number must not be negative"
             )
         ownership = world.index(Ownership)
-        key = (self.kind, *self._key(ownership.names(self.kind)))
+        key = (self.kind, *self.find(ownership.names(self.kind)))
         workload = known = ownership.workload(key)
         if workload is None:
             latest = newest(ownership.pods(key))
@@ -80,7 +80,8 @@ class Scale(msgspec.Struct, frozen=True):
         reconcile(world)
         return f"scaled {workload.title} from {before} to {self.replicas}"
 
-    def _key(self, known: Sequence[tuple[str, str]]) -> tuple[str, str]:
+    def find(self, known: Sequence[tuple[str, str]]) -> tuple[str, str]:
+        """Return the selected one of the `known` namespaces and names. Raises ChangeError."""
         names = sorted(set(known))
         if self.namespace:
             if (self.namespace, self.name) in names:

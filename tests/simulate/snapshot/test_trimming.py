@@ -16,7 +16,7 @@ from scheduler.simulate.snapshot.fields import KEPT
 from scheduler.simulate.snapshot.pseudonyms import Collected
 from scheduler.simulate.snapshot.renames import Renames
 from scheduler.simulate.snapshot.trimming import LEFT_OUT, Trimmer, bare_type, is_nested, struct_fields
-from scheduler.simulate.workloads import JobProgress, RollingUpdate, Strategy, Workload
+from scheduler.simulate.workloads import JobProgress, Role, RollingUpdate, Strategy, Workload
 from tests.builders import node, pod
 from tests.simulate.whatif.worlds import read
 
@@ -136,4 +136,4 @@ def _structs() -> set[type[msgspec.Struct]]:
 
     from scheduler.api.meta import Model
 
-    return below(Model) | {Workload, Strategy, RollingUpdate, JobProgress}
+    return below(Model) | {Workload, Strategy, RollingUpdate, JobProgress, Role}

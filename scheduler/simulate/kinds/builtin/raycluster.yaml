@@ -1,0 +1,101 @@
+apiVersion: simulate.berth.dev/v1alpha1
+kind: WorkloadKind
+spec:
+  group: ray.io
+  kind: RayCluster
+  versions: [v1, v1alpha1]
+  checkedAgainst:
+    operator: ray-project/kuberay
+    version: v1.7.0
+    files:
+    - ray-operator/controllers/ray/common/pod.go
+    - ray-operator/controllers/ray/utils/util.go
+    - ray-operator/controllers/ray/batchscheduler/
+  leavesOut: [autoscaling, the restart of all hosts of a replica after one eviction]
+  suspended: spec.suspend
+  roles:
+  - name: head
+    template: spec.headGroupSpec.template
+    labels:
+      ray.io/cluster: ${metadata.name}
+      ray.io/node-type: head
+    patches:
+    - metadata:
+        labels: ${spec.headGroupSpec.labels}
+    - metadata:
+        labels: {ray.io/group: headgroup}
+    - ifAbsent: true
+      metadata:
+        labels:
+          ray.io/identifier: ${metadata.name}-head
+          <<: &common
+            ray.io/is-ray-node: "yes"
+            app.kubernetes.io/name: kuberay
+            app.kubernetes.io/created-by: kuberay-operator
+    - when: spec.enableInTreeAutoscaling and spec.autoscalerOptions.resources == null
+      spec:
+        containers:
+        - name: autoscaler
+          image: ${pod.spec.containers[0].image}
+          resources:
+            limits: {cpu: 500m, memory: 512Mi}
+    - when: spec.enableInTreeAutoscaling and spec.autoscalerOptions.resources != null
+      spec:
+        containers:
+        - name: autoscaler
+          image: ${pod.spec.containers[0].image}
+          resources: ${spec.autoscalerOptions.resources}
+  - name: ${item.groupName}
+    each: spec.workerGroupSpecs
+    let:
+      hosts: 0 if item.suspend else item.numOfHosts or 1
+      replicas: min(max(item.replicas, item.minReplicas, 0), item.maxReplicas)
+    template: item.template
+    replicas: replicas * hosts
+    minAvailable: (default(item.minReplicas, 0) if spec.enableInTreeAutoscaling else replicas) * hosts
+    podName: ${metadata.name}-${lower(item.groupName)}-worker
+    labels:
+      ray.io/cluster: ${metadata.name}
+      ray.io/node-type: worker
+      ray.io/group: ${item.groupName}
+    patches:
+    - metadata:
+        labels: ${item.labels}
+      spec:
+        initContainers:
+        - name: wait-gcs-ready
+          image: ${pod.spec.containers[0].image}
+          resources:
+            limits: {cpu: 200m, memory: 256Mi}
+    - ifAbsent: true
+      metadata:
+        labels:
+          ray.io/identifier: ${metadata.name}-worker
+          <<: *common
+  gangs:
+  - api: Volcano
+    when: >-
+      metadata.labels['volcano.sh/queue-name'] or metadata.labels['ray.io/scheduler-name'] == 'volcano'
+      or pod.spec.schedulerName == 'volcano'
+    name: ray-${metadata.name}-pg
+    spec:
+      queue: ${metadata.labels['volcano.sh/queue-name']}
+      priorityClassName: ${metadata.labels['ray.io/priority-class-name']}
+    patches:
+    - spec: {schedulerName: volcano}
+  - api: Coscheduling
+    when: metadata.labels['ray.io/gang-scheduling-enabled'] != null
+    patches:
+    - ifAbsent: true
+      spec: {schedulerName: scheduler-plugins-scheduler}
+  scale:
+  - {each: spec.workerGroupSpecs, name: "${item.groupName}", field: item.replicas}
+  findings:
+  - when: spec.enableInTreeAutoscaling
+    message: autoscaling is not simulated; try its replica counts with --scale
+  - each: spec.workerGroupSpecs
+    when: item.replicas > item.maxReplicas or item.replicas < item.minReplicas
+    type: Note
+    message: minReplicas and maxReplicas override the ${item.replicas} replicas of ${item.groupName}
+  - when: spec.managedBy not in ['', 'ray.io/kuberay-operator'] and spec.managedBy != null
+    message: spec.managedBy leaves its pods to another controller; they are simulated as if they ran here

@@ -1,0 +1,84 @@
+apiVersion: simulate.berth.dev/v1alpha1
+kind: WorkloadKind
+spec:
+  group: trainer.kubeflow.org
+  kind: TrainJob
+  versions: [v1alpha1]
+  checkedAgainst:
+    operator: kubeflow/trainer
+    version: v2.3.0
+    files: [pkg/runtime/core/trainingruntime.go, pkg/runtime/framework/plugins/]
+  leavesOut: [the order of its Jobs, exclusive placement, the overrides of releases before v2.2]
+  uses:
+    runtime:
+      kinds:
+      - {apiVersion: trainer.kubeflow.org/v1alpha1, kind: ClusterTrainingRuntime, plural: clustertrainingruntimes, namespaced: false}
+      - {apiVersion: trainer.kubeflow.org/v1alpha1, kind: TrainingRuntime, plural: trainingruntimes}
+      kind: spec.runtimeRef.kind
+      name: spec.runtimeRef.name or '(unnamed)'
+  let:
+    jobSet: runtime.spec.template
+    mpi: runtime.spec.mlPolicy.mpi
+    nodes: default(spec.trainer.numNodes, runtime.spec.mlPolicy.numNodes, 1)
+  suspended: spec.suspend
+  finished: has_condition(status.conditions, 'Complete', 'Failed')
+  roles:
+  - name: ${item.name}
+    each: jobSet.spec.replicatedJobs
+    copies: 1 if item.template.metadata.labels['trainer.kubeflow.org/trainjob-ancestor-step'] else item.replicas
+    let:
+      isTrainer: item.template.metadata.labels['trainer.kubeflow.org/trainjob-ancestor-step'] == 'trainer'
+      isMpiNode: mpi != null and item.name == 'node'
+      pods: >-
+        (max(nodes - 1, 1) if mpi.runLauncherAsNode else nodes) if isMpiNode
+        else nodes if isTrainer and mpi == null
+        else default(item.template.spec.parallelism, 1)
+    template: item.template.spec.template
+    replicas: pods
+    job:
+      name: ${metadata.name}-${item.name}-${index}
+      completions: pods
+      indexed: true
+    labels:
+      jobset.sigs.k8s.io/jobset-name: ${metadata.name}
+      jobset.sigs.k8s.io/replicatedjob-name: ${item.name}
+      jobset.sigs.k8s.io/group-name: ${default(item.groupName, 'default')}
+      jobset.sigs.k8s.io/job-index: ${index}
+      jobset.sigs.k8s.io/job-key: ${sha1(metadata.namespace, '/', metadata.name, '-', item.name, '-', index)}
+    patches:
+    - ifAbsent: true
+      spec: {restartPolicy: OnFailure}
+    - each: spec.runtimePatches
+      metadata: ${named(entry.trainingRuntimeSpec.template.spec.replicatedJobs, role).template.spec.template.metadata}
+      spec: ${named(entry.trainingRuntimeSpec.template.spec.replicatedJobs, role).template.spec.template.spec}
+    - when: (isTrainer or (isMpiNode and mpi.runLauncherAsNode)) and named(pod.spec.containers, 'node')
+      spec:
+        containers:
+        - name: node
+          image: ${spec.trainer.image}
+          resources: ${spec.trainer.resourcesPerNode}
+  gangs:
+  - api: Volcano
+    when: runtime.spec.podGroupPolicy.volcano != null
+    spec:
+      queue: ${jobSet.metadata.annotations['scheduling.volcano.sh/queue-name']}
+      priorityClassName: ${pod.spec.priorityClassName}
+      networkTopology: ${runtime.spec.podGroupPolicy.volcano.networkTopology}
+  - api: Coscheduling
+    when: runtime.spec.podGroupPolicy.coscheduling != null
+    spec:
+      scheduleTimeoutSeconds: ${default(runtime.spec.podGroupPolicy.coscheduling.scheduleTimeoutSeconds, 60)}
+  scale:
+  - field: spec.trainer.numNodes
+  findings:
+  - when: spec.podTemplateOverrides or spec.podSpecOverrides
+    type: HidesPods
+    message: its podTemplateOverrides or podSpecOverrides are not applied to its pods
+  - when: jobSet.metadata.annotations['alpha.jobset.sigs.k8s.io/exclusive-topology']
+    type: HidesPods
+    message: the exclusive placement of its Jobs is not simulated
+  - each: jobSet.spec.replicatedJobs
+    when: item.dependsOn
+    message: dependsOn is not simulated, so the Jobs of ${item.name} start together with the others
+  - when: spec.managedBy not in ['', 'trainer.kubeflow.org/trainjob-controller'] and spec.managedBy != null
+    message: spec.managedBy leaves its pods to another controller; they are simulated as if they ran here
