@@ -10,4 +10,7 @@ if TYPE_CHECKING:
 
 def controller_of(meta: ObjectMeta) -> OwnerReference | None:
     """Return the first owner reference marked as the controller, or None (metav1.GetControllerOf)."""
-    return next((owner for owner in meta.owner_references if owner.controller), None)
+    for owner in meta.owner_references:  # several times faster than a generator, and called often for each pod
+        if owner.controller:
+            return owner
+    return None

@@ -94,6 +94,8 @@ class BindingCycle:
         self._idle = asyncio.Event()
         self._idle.set()
         self._pre_binding: dict[str, PreBinding] = {}
+        self.records_events = True
+        """Whether each bound pod gets a Scheduled event."""
 
     def cancel_pre_bind(self, uid: str, message: str) -> bool:
         """Cancel a pod's PreBind plugins, or its wait in the bind check. Return False if it is in neither."""
@@ -312,14 +314,9 @@ class BindingCycle:
         self.check.binds.remove(placed.uid, bound=True)
         if attempt.on_result is not None:
             attempt.on_result(attempt, None)
-        self._failures.record(
-            profile,
-            placed,
-            type_="Normal",
-            reason="Scheduled",
-            action="Binding",
-            note=f"Successfully assigned {placed.key} to {attempt.node}",
-        )
+        if self.records_events:
+            note = f"Successfully assigned {placed.key} to {attempt.node}"
+            self._failures.record(profile, placed, type_="Normal", reason="Scheduled", action="Binding", note=note)
         if log.isEnabledFor(outcome.V2):
             log.log(outcome.V2, "Successfully bound pod to node: pod=%s node=%s", placed.key, attempt.node)
         self._metrics.attempt("scheduled", profile.name).observe(time.perf_counter() - attempt.start)

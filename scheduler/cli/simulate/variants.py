@@ -51,6 +51,7 @@ class Setting(msgspec.Struct, frozen=True):
         from scheduler.simulate.admission import AdmissionError
         from scheduler.simulate.inputs.manifests import ManifestError
         from scheduler.simulate.simulation import Simulation
+        from scheduler.simulate.tuning import tune_for_batch
 
         build: Callable[..., Simulation] = Simulation
         if given.volcano is not None:
@@ -59,7 +60,7 @@ class Setting(msgspec.Struct, frozen=True):
             name, workloads = self.namespace.volcano_scheduler_name, self.manifests.workloads.values()
             build = partial(VolcanoSimulation, conf=given.volcano, name=name, workloads=workloads)
         try:
-            return build(
+            simulation = build(
                 objects,
                 given.config,
                 registry=self.registry,
@@ -75,6 +76,8 @@ class Setting(msgspec.Struct, frozen=True):
             )
         except AdmissionError as exc:
             raise ManifestError(f"{self.manifests.place_of(exc.pod) or 'cluster'}: {exc}") from exc
+        tune_for_batch(simulation.scheduler)
+        return simulation
 
     def configs(self) -> list[Given]:
         """Return one configuration, or two to compare. Raises ConfigError and ManifestError."""

@@ -11,7 +11,7 @@ import numpy as np
 import numpy.typing as npt
 
 from scheduler.cache.shapes import PinnedShape, PodBody, PodShape, SinglePodShape
-from scheduler.framework.plugin_metrics import FILTER, SCORE
+from scheduler.framework.plugin_metrics import FILTER, PRE_FILTER, PRE_SCORE, SCORE
 from scheduler.framework.resultcache.footprint import Footprint, Vector, vectors_in
 from scheduler.framework.resultcache.row_cache import RowCache
 from scheduler.framework.resultcache.score_sum import ScoreSum
@@ -161,7 +161,7 @@ class ShapeCaches:
 
     __slots__ = (
         *("_by_body", "_by_content", "_by_shape", "_footprint", "_limit", "_lookups", "_max_bytes", "_pinned"),
-        *("_sees_labels", "_shared", "_used", "memo"),
+        *("_sees_labels", "_shared", "_used", "is_repeated", "memo"),
     )
 
     def __init__(
@@ -178,6 +178,8 @@ class ShapeCaches:
         """The shape whose cache serves all pods with the same `content_key`."""
         self._shared = Shared()
         self.memo: dict[Any, Any] = {}
+        self.is_repeated: Callable[[PodShape], bool] = lambda _shape: False
+        """Whether more pods of a shape are known to follow, so that the results of its first pod are worth keeping."""
         self._by_shape: _Latest = OrderedDict()
         self._by_body: dict[PodBody, ShapeCache] = {}
         self._pinned: _Latest = OrderedDict()
@@ -210,7 +212,9 @@ class ShapeCaches:
             self._trim()
         cache = None if self._sees_labels else self._by_body.get(shape.body)
         if cache is None:
-            cache = ShapeCache(self._shared)
+            cache = ShapeCache(
+                self._shared, dict.fromkeys((PRE_FILTER, PRE_SCORE)) if self.is_repeated(shape) else None
+            )
             if not self._sees_labels:
                 self._by_body[shape.body] = cache
         self._used[shape] = cache

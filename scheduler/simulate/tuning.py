@@ -1,0 +1,25 @@
+"""Saves CPU in a scheduler that gets its pods at once and that nobody monitors. Decisions do not change."""
+
+from __future__ import annotations
+
+from collections import Counter
+from functools import cache
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from scheduler.cache.shapes import PodShape
+    from scheduler.cycle.scheduler import Scheduler
+
+
+def tune_for_batch(scheduler: Scheduler) -> None:
+    """Turn off plugin metrics and Scheduled events, and start the fast path one pod earlier for replicated pods."""
+    scheduler.measures_plugins = False
+    scheduler.binding_cycle.records_events = False
+
+    @cache
+    def pending_shapes() -> Counter[PodShape]:
+        """Count the pods that are pending at the first attempt."""
+        return Counter(pod.shape for pod in scheduler.unscheduled)
+
+    for profile in scheduler.profiles.values():
+        profile.caches.is_repeated = lambda shape: pending_shapes()[shape] > 1
