@@ -210,6 +210,8 @@ class _Walker:
             case ast.Call(func=ast.Name(id="has_condition"), args=[items, *operands]):
                 paths = self._paths(items, scope)
                 self._record({(*path, ANY, key) for path in paths for key in ("type", "status")}, whole=True)
+            case ast.Call(func=ast.Name(id="collect"), args=[items, ast.Constant(str(key)), *operands]):
+                self._record({(*path, ANY, key) for path in self._paths(items, scope)}, whole=True)
             case ast.Call(func=ast.Name(id="with_prefix"), args=[values, ast.Constant(str(prefix))]):
                 self._record({(*path, prefix + ANY) for path in self._paths(values, scope)}, whole=True)
                 operands = []

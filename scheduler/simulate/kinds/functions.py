@@ -38,6 +38,14 @@ def _named(items: Any, name: Any) -> Any:
     return next((item for item in _maps(items) if item.get("name") == name), None)
 
 
+def _collect(items: Any, *keys: str) -> list[Any]:
+    """Return the values at a path in each item of a list. A list among them contributes its items."""
+    for key in keys:
+        values = [item[key] for item in _maps(items) if item.get(key) is not None]
+        items = [each for value in values for each in (value if isinstance(value, list) else [value])]
+    return items or []
+
+
 def _with_prefix(values: Any, prefix: str) -> dict[str, Any]:
     if not isinstance(values, dict | None):
         raise TypeError("expected a map")
@@ -67,6 +75,7 @@ FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {
     "len": lambda value: 0 if value is None else len(value),
     "lower": _optional(str.lower),
     "named": _named,
+    "collect": _collect,
     "with_prefix": _with_prefix,
     "has_condition": _has_condition,
     "sha1": _sha1,

@@ -12,13 +12,19 @@ _PLACEMENT: Final = (
 )
 
 
-def patched(base: Any, patch: Any, *, if_absent: bool = False) -> Any:
-    """Merge maps by key and lists by their items' `name`; other items are appended. `if_absent` lets `base` win."""
+def patched(base: Any, patch: Any, *, if_absent: bool = False, replace_lists: bool = False) -> Any:
+    """Merge maps by key and lists by their items' `name`; other items are appended. `if_absent` lets `base` win.
+
+    With `replace_lists`, lists are not merged.
+    """
     if base is None or patch is None:
         return patch if base is None else base
     if isinstance(base, dict) and isinstance(patch, dict):
-        return base | {key: patched(base.get(key), value, if_absent=if_absent) for key, value in patch.items()}
-    if not (isinstance(base, list) and isinstance(patch, list)):
+        return base | {
+            key: patched(base.get(key), value, if_absent=if_absent, replace_lists=replace_lists)
+            for key, value in patch.items()
+        }
+    if replace_lists or not (isinstance(base, list) and isinstance(patch, list)):
         return base if if_absent else patch
     result = list(base)
     names = [_name(item) for item in base]

@@ -69,7 +69,7 @@ def with_patches(template: dict[str, Any], patches: Iterable[Patch], scope: Scop
     for patch in patches:
         for inner in repetitions(patch, {**scope, "pod": template}, ("entry", "entryKey")):
             fields = render({"metadata": patch.metadata, "spec": patch.spec}, inner)
-            template = patched(template, fields, if_absent=patch.if_absent)
+            template = patched(template, fields, if_absent=patch.if_absent, replace_lists=patch.replace_lists)
     return template
 
 

@@ -27,11 +27,15 @@ class Repeated(_Section, frozen=True, kw_only=True):
 
 
 class Patch(Repeated, frozen=True, kw_only=True):
-    """Fields to merge into a pod template. With `if_absent`, the template's own values win."""
+    """Fields to merge into a pod template. With `if_absent`, the template's own values win.
+
+    With `replace_lists`, a list replaces the template's instead of being merged with it.
+    """
 
     metadata: dict[str, Any] | Text | None = None
     spec: dict[str, Any] | Text | None = None
     if_absent: bool = False
+    replace_lists: bool = False
 
 
 class Owner(_Section, frozen=True, kw_only=True):

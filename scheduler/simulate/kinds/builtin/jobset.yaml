@@ -8,7 +8,9 @@ spec:
     operator: kubernetes-sigs/jobset
     version: v0.12.0
     files: [pkg/controllers/jobset_controller.go, pkg/webhooks/jobset_webhook.go, pkg/webhooks/pod_webhook.go]
-  leavesOut: [the order of its Jobs, restarts, volumeClaimPolicies]
+  leavesOut: [the order of its Jobs, restarts, priorities in exclusive placement]
+  let:
+    claims: collect(spec.volumeClaimPolicies, 'templates')
   suspended: spec.suspend
   finished: has_condition(status.conditions, 'Completed', 'Failed')
   roles:
@@ -39,6 +41,18 @@ spec:
     patches:
     - ifAbsent: true
       spec: {restartPolicy: OnFailure}
+    - each: claims
+      when: >-
+        named(collect(pod.spec.containers, 'volumeMounts'), entry.metadata.name)
+        or named(collect(pod.spec.initContainers, 'volumeMounts'), entry.metadata.name)
+      spec:
+        volumes:
+        - name: ${entry.metadata.name}
+          persistentVolumeClaim: {claimName: "${entry.metadata.name}-${metadata.name}"}
+    # The exclusive placement of other Jobs selects this label, which has the pod's priority.
+    - when: not pod.spec.priorityClassName and not byNodeLabel
+      metadata:
+        labels: {jobset.sigs.k8s.io/priority: "0"}
     # The operator gives these terms to each Job's first pod, and sends the others to that pod's domain.
     - when: topology and not byNodeLabel
       spec:
@@ -64,6 +78,13 @@ spec:
           alpha.jobset.sigs.k8s.io/namespaced-job: ${metadata.namespace}_${metadata.name}-${item.name}-${index}
         tolerations:
         - {key: alpha.jobset.sigs.k8s.io/no-schedule, operator: Exists, effect: NoSchedule}
+  objects:
+  - each: claims
+    apiVersion: v1
+    kind: PersistentVolumeClaim
+    metadata:
+      name: ${item.metadata.name}-${metadata.name}
+    spec: ${item.spec}
   scale:
   - {each: spec.replicatedJobs, name: "${item.name}", field: item.replicas}
   findings:
@@ -72,7 +93,5 @@ spec:
     message: dependsOn is not simulated, so the Jobs of ${item.name} start together with the others
   - when: spec.startupPolicy.startupPolicyOrder == 'InOrder'
     message: startupPolicyOrder is not simulated, so all its Jobs start together
-  - when: spec.volumeClaimPolicies
-    message: the claims of spec.volumeClaimPolicies are not simulated
   - when: spec.managedBy not in ['', 'jobset.sigs.k8s.io/jobset-controller'] and spec.managedBy != null
     message: spec.managedBy leaves its pods to another controller; they are simulated as if they ran here

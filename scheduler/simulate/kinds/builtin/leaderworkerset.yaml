@@ -13,16 +13,24 @@ spec:
     - pkg/controllers/pod_controller.go
     - pkg/webhooks/pod_webhook.go
     - pkg/schedulerprovider/volcano_provider.go
-  leavesOut: [subgroups, the restart of a whole group after one eviction, default topology spreading]
+  leavesOut: [the restart of a whole group after one eviction, default topology spreading]
   let:
     group: spec.leaderWorkerTemplate
     size: default(group.size, 1)
     topology: metadata.annotations['leaderworkerset.sigs.k8s.io/exclusive-topology']
+    subgroupTopology: metadata.annotations['leaderworkerset.sigs.k8s.io/subgroup-exclusive-topology']
+    subgroupSize: group.subGroupPolicy.subGroupSize
+    # If the subgroups do not divide the group, they divide its workers.
+    extraLeader: 1 if subgroupSize and size % subgroupSize else 0
+    subgroups: max((size - extraLeader) // subgroupSize, 1) if subgroupSize else 1
   roles:
   - name: leader-${index}
     copies: spec.replicas
-    let: &group-key
-      groupKey: sha1(metadata.namespace, '/', metadata.name, '-', index)
+    let:
+      groupIndex: index
+      subgroup: 0 if subgroupSize and group.subGroupPolicy.subGroupPolicyType != 'LeaderExcluded' else null
+      groupKey: &group-key sha1(metadata.namespace, '/', metadata.name, '-', groupIndex)
+      subgroupKey: &subgroup-key null if subgroup == null else sha1(metadata.name, '-', groupIndex, '/', subgroup)
     template: group.leaderTemplate or group.workerTemplate
     claims: group.volumeClaimTemplates
     owner: {apiVersion: apps/v1, kind: StatefulSet, name: "${metadata.name}"}
@@ -37,6 +45,8 @@ spec:
     - metadata:
         labels:
           leaderworkerset.sigs.k8s.io/group-key: ${groupKey}
+          leaderworkerset.sigs.k8s.io/subgroup-key: ${subgroupKey}
+          leaderworkerset.sigs.k8s.io/subgroup-index: ${subgroup}
     # The operator gives these terms to the leader, and sends the workers to the leader's domain.
     - when: topology
       spec:
@@ -54,34 +64,55 @@ spec:
                 matchExpressions:
                 - {key: leaderworkerset.sigs.k8s.io/group-key, operator: Exists}
                 - {key: leaderworkerset.sigs.k8s.io/group-key, operator: NotIn, values: ["${groupKey}"]}
+    - when: subgroupTopology and subgroupKey
+      spec:
+        affinity:
+          podAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: ${subgroupTopology}
+              labelSelector:
+                matchExpressions:
+                - {key: leaderworkerset.sigs.k8s.io/subgroup-key, operator: In, values: ["${subgroupKey}"]}
+          podAntiAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: ${subgroupTopology}
+              labelSelector:
+                matchExpressions:
+                - {key: leaderworkerset.sigs.k8s.io/subgroup-key, operator: Exists}
+                - {key: leaderworkerset.sigs.k8s.io/subgroup-key, operator: NotIn, values: ["${subgroupKey}"]}
   - name: workers-${index}
     when: size > 1
-    copies: spec.replicas
-    let: *group-key
+    copies: default(spec.replicas, 1) * subgroups
+    let:
+      groupIndex: index // subgroups
+      subgroup: index % subgroups if subgroupSize else null
+      groupKey: *group-key
+      subgroupKey: *subgroup-key
+      first: max(subgroup * subgroupSize + extraLeader, 1) if subgroupSize else 1
+      end: (subgroup + 1) * subgroupSize + extraLeader if subgroupSize else size
     template: group.workerTemplate
-    replicas: size - 1
+    replicas: min(end, size) - first
     claims: group.volumeClaimTemplates
-    owner: {apiVersion: apps/v1, kind: StatefulSet, name: "${metadata.name}-${index}"}
-    podName: ${metadata.name}-${index}
-    firstIndex: 1
+    owner: {apiVersion: apps/v1, kind: StatefulSet, name: "${metadata.name}-${groupIndex}"}
+    podName: ${metadata.name}-${groupIndex}
+    firstIndex: first
     indexLabels: [apps.kubernetes.io/pod-index, leaderworkerset.sigs.k8s.io/worker-index]
     labels:
       leaderworkerset.sigs.k8s.io/name: ${metadata.name}
-      leaderworkerset.sigs.k8s.io/group-index: ${index}
+      leaderworkerset.sigs.k8s.io/group-index: ${groupIndex}
+      leaderworkerset.sigs.k8s.io/subgroup-index: ${subgroup}
     patches: *patches
   gangs:
   - api: Volcano
     when: pod.spec.schedulerName == 'volcano'
-    name: ${metadata.name}-${index}
-    minMember: 1 if spec.startupPolicy == 'LeaderReady' else size
+    name: ${metadata.name}-${groupIndex}
     spec:
+      # minResources covers the whole group in both cases.
+      minMember: ${1 if spec.startupPolicy == 'LeaderReady' else size}
       queue: ${metadata.annotations['scheduling.volcano.sh/queue-name']}
   scale:
   - field: spec.replicas
   - {name: size, field: spec.leaderWorkerTemplate.size}
   findings:
-  - when: metadata.annotations['leaderworkerset.sigs.k8s.io/subgroup-exclusive-topology']
-    type: HidesPods
-    message: the exclusive placement of its subgroups is not simulated
   - when: spec.startupPolicy == 'LeaderReady' and not stored
     message: startupPolicy LeaderReady is not simulated, so its workers start together with their leaders

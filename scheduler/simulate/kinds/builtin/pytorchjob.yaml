@@ -28,6 +28,12 @@ spec:
         labels:
           training.kubeflow.org/operator-name: pytorchjob-controller
           training.kubeflow.org/job-role: ${'master' if role == 'master' else null}
+    - when: pod.spec.hostNetwork and named(pod.spec.containers, 'pytorch')
+      ifAbsent: true
+      spec:
+        containers:
+        - name: pytorch
+          ports: [{name: pytorchjob-port, containerPort: 23456}]
     - when: role == 'worker' and (spec.pytorchReplicaSpecs.Master or spec.pytorchReplicaSpecs.master)
       spec:
         initContainers:

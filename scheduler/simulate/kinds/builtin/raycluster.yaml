@@ -12,10 +12,15 @@ spec:
     - ray-operator/controllers/ray/utils/util.go
     - ray-operator/controllers/ray/batchscheduler/
   leavesOut: [autoscaling, the restart of all hosts of a replica after one eviction]
+  let:
+    otherScheduler: >-
+      'YuniKorn' if metadata.labels['yunikorn.apache.org/app-id'] or metadata.labels['yunikorn.apache.org/queue']
+      else 'KAI Scheduler' if metadata.labels['kai.scheduler/queue'] else null
   suspended: spec.suspend
   roles:
   - name: head
     template: spec.headGroupSpec.template
+    recreates: metadata.annotations['ray.io/disable-provisioned-head-restart'] != 'true'
     labels:
       ray.io/cluster: ${metadata.name}
       ray.io/node-type: head
@@ -32,6 +37,22 @@ spec:
             ray.io/is-ray-node: "yes"
             app.kubernetes.io/name: kuberay
             app.kubernetes.io/created-by: kuberay-operator
+    - &metrics-port
+      when: pod.spec.hostNetwork
+      ifAbsent: true
+      spec:
+        containers:
+        - name: ${pod.spec.containers[0].name}
+          ports: [{name: metrics, containerPort: 8080}]
+    # A RayJob's description sets this annotation.
+    - when: metadata.annotations['ray.io/job-submission-mode'] == 'SidecarMode'
+      spec:
+        containers:
+        - name: ray-job-submitter
+          image: ${pod.spec.containers[0].image}
+          resources:
+            requests: {cpu: 500m, memory: 200Mi}
+            limits: {cpu: "1", memory: 1Gi}
     - when: spec.enableInTreeAutoscaling and spec.autoscalerOptions.resources == null
       spec:
         containers:
@@ -72,6 +93,7 @@ spec:
         labels:
           ray.io/identifier: ${metadata.name}-worker
           <<: *common
+    - *metrics-port
   gangs:
   - api: Volcano
     when: >-
@@ -82,15 +104,21 @@ spec:
       queue: ${metadata.labels['volcano.sh/queue-name']}
       priorityClassName: ${metadata.labels['ray.io/priority-class-name']}
     patches:
-    - spec: {schedulerName: volcano}
+    - metadata:
+        labels:
+          volcano.sh/queue-name: ${metadata.labels['volcano.sh/queue-name']}
+          ray.io/priority-class-name: ${metadata.labels['ray.io/priority-class-name']}
+      spec: {schedulerName: volcano}
   - api: Coscheduling
-    when: metadata.labels['ray.io/gang-scheduling-enabled'] != null
+    when: metadata.labels['ray.io/gang-scheduling-enabled'] != null and not otherScheduler
     patches:
     - ifAbsent: true
       spec: {schedulerName: scheduler-plugins-scheduler}
   scale:
   - {each: spec.workerGroupSpecs, name: "${item.groupName}", field: item.replicas}
   findings:
+  - when: otherScheduler
+    message: the gang that ${otherScheduler} forms is not simulated
   - when: spec.enableInTreeAutoscaling
     message: autoscaling is not simulated; try its replica counts with --scale
   - each: spec.workerGroupSpecs

@@ -8,7 +8,7 @@ spec:
     operator: ray-project/kuberay
     version: v1.7.0
     files: [ray-operator/controllers/ray/rayjob_controller.go, ray-operator/controllers/ray/common/job.go]
-  leavesOut: [the submitter's wait for the cluster, its part in the gang, the submitter of SidecarMode]
+  leavesOut: [the submitter's wait for the cluster, its part in the gang's minResources]
   let:
     done: status.jobDeploymentStatus in ['Complete', 'Failed', 'ValidationFailed']
   suspended: spec.suspend
@@ -20,10 +20,27 @@ spec:
     job: &job
       name: ${metadata.name}
       completions: 1
+    patches:
+    - &labels
+      metadata:
+        labels:
+          ray.io/originated-from-cr-name: ${metadata.name}
+          ray.io/originated-from-crd: RayJob
+          app.kubernetes.io/created-by: kuberay-operator
+    - &gang
+      when: metadata.labels['volcano.sh/queue-name'] and not spec.clusterSelector
+      metadata:
+        labels:
+          volcano.sh/queue-name: ${metadata.labels['volcano.sh/queue-name']}
+        annotations:
+          scheduling.k8s.io/group-name: ray-${metadata.name}-pg
+      spec: {schedulerName: volcano}
   - name: submitter
     when: not done and default(spec.submissionMode, 'K8sJobMode') == 'K8sJobMode' and not spec.submitterPodTemplate
     job: *job
     patches:
+    - *labels
+    - *gang
     - spec:
         restartPolicy: Never
         containers:
@@ -39,11 +56,12 @@ spec:
     metadata:
       name: ${status.rayClusterName or metadata.name}
       labels: ${metadata.labels}
+      annotations:
+        ray.io/job-submission-mode: ${spec.submissionMode}
+        ray.io/disable-provisioned-head-restart: ${spec.submissionMode == 'SidecarMode'}
     spec: ${spec.rayClusterSpec}
   scale:
   - {each: spec.rayClusterSpec.workerGroupSpecs, name: "${item.groupName}", field: item.replicas}
   findings:
-  - when: spec.submissionMode == 'SidecarMode' and not stored
-    message: the submitter container that SidecarMode adds to its head pod is not simulated
   - when: spec.managedBy not in ['', 'ray.io/kuberay-operator'] and spec.managedBy != null
     message: spec.managedBy leaves its pods to another controller; they are simulated as if they ran here

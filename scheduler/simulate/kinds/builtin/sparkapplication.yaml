@@ -17,9 +17,13 @@ spec:
   let:
     dynamic: spec.dynamicAllocation.enabled or spec.sparkConf['spark.dynamicAllocation.enabled'] == 'true'
     instances: default(spec.executor.instances, int(spec.sparkConf['spark.executor.instances']))
-    factor: >-
-      float(default(spec.memoryOverheadFactor, spec.sparkConf['spark.kubernetes.memoryOverheadFactor'],
-      0.4 if spec.type in ['Python', 'R'] else 0.1))
+    initialExecutors: >-
+      default(spec.dynamicAllocation.initialExecutors, int(spec.sparkConf['spark.dynamicAllocation.initialExecutors']))
+    minExecutors: >-
+      default(spec.dynamicAllocation.minExecutors, int(spec.sparkConf['spark.dynamicAllocation.minExecutors']))
+    defaultFactor: >-
+      default(spec.memoryOverheadFactor, spec.sparkConf['spark.kubernetes.memoryOverheadFactor'],
+      0.4 if spec.type in ['Python', 'R'] else 0.1)
   suspended: spec.suspend
   finished: status.applicationState.state in ['COMPLETED', 'FAILED']
   roles:
@@ -27,6 +31,13 @@ spec:
     let:
       part: spec.driver
       cores: default(spec.sparkConf['spark.kubernetes.driver.request.cores'], part.cores, spec.sparkConf['spark.driver.cores'], 1)
+      coreLimit: default(part.coreLimit, spec.sparkConf['spark.kubernetes.driver.limit.cores'])
+      gpus: spec.sparkConf['spark.driver.resource.gpu.amount']
+      gpuVendor: spec.sparkConf['spark.driver.resource.gpu.vendor']
+      confLabels: with_prefix(spec.sparkConf, 'spark.kubernetes.driver.label.')
+      confSelector: with_prefix(spec.sparkConf, 'spark.kubernetes.driver.node.selector.')
+      confScheduler: spec.sparkConf['spark.kubernetes.driver.scheduler.name']
+      factor: float(default(spec.sparkConf['spark.driver.memoryOverheadFactor'], defaultFactor))
       heap: jvm_mebibytes(default(part.memory, spec.sparkConf['spark.driver.memory'], '1g'))
       overhead: jvm_mebibytes(default(part.memoryOverhead, spec.sparkConf['spark.driver.memoryOverhead']))
       memory: heap + default(overhead, max(int(factor * heap), 384))
@@ -55,8 +66,23 @@ spec:
               cpu: ${default(part.coreRequest, cores)}
               memory: ${memory}Mi
             limits:
-              cpu: ${part.coreLimit}
+              cpu: ${coreLimit}
               memory: ${max(jvm_mebibytes(part.memoryLimit), memory)}Mi
+    - metadata:
+        labels: ${confLabels}
+      spec:
+        nodeSelector: ${confSelector}
+        schedulerName: ${confScheduler or spec.sparkConf['spark.kubernetes.scheduler.name']}
+    - when: gpus and gpuVendor
+      spec:
+        containers:
+        - name: spark-kubernetes-${role}
+          resources:
+            limits: {"${gpuVendor}/gpu": "${gpus}"}
+    - when: part.affinity
+      replaceLists: true
+      spec:
+        affinity: ${part.affinity}
     - when: part.gpu.name and part.gpu.quantity
       spec:
         containers:
@@ -67,7 +93,6 @@ spec:
         labels: ${part.labels}
         annotations: ${part.annotations}
       spec:
-        affinity: ${part.affinity}
         tolerations: ${part.tolerations}
         nodeSelector: ${part.nodeSelector}
         priorityClassName: ${part.priorityClassName}
@@ -82,6 +107,13 @@ spec:
     let:
       part: spec.executor
       cores: default(spec.sparkConf['spark.kubernetes.executor.request.cores'], part.cores, spec.sparkConf['spark.executor.cores'], 1)
+      coreLimit: default(part.coreLimit, spec.sparkConf['spark.kubernetes.executor.limit.cores'])
+      gpus: spec.sparkConf['spark.executor.resource.gpu.amount']
+      gpuVendor: spec.sparkConf['spark.executor.resource.gpu.vendor']
+      confLabels: with_prefix(spec.sparkConf, 'spark.kubernetes.executor.label.')
+      confSelector: with_prefix(spec.sparkConf, 'spark.kubernetes.executor.node.selector.')
+      confScheduler: spec.sparkConf['spark.kubernetes.executor.scheduler.name']
+      factor: float(default(spec.sparkConf['spark.executor.memoryOverheadFactor'], defaultFactor))
       heap: jvm_mebibytes(default(part.memory, spec.sparkConf['spark.executor.memory'], '1g'))
       overhead: jvm_mebibytes(default(part.memoryOverhead, spec.sparkConf['spark.executor.memoryOverhead']))
       python: jvm_mebibytes(spec.type == 'Python' and spec.sparkConf['spark.executor.pyspark.memory'] or 0)
@@ -89,8 +121,9 @@ spec:
         jvm_mebibytes(spec.sparkConf['spark.memory.offHeap.enabled'] == 'true'
         and spec.sparkConf['spark.memory.offHeap.size'] or 0)
       memory: heap + default(overhead, max(int(factor * heap), 384)) + python + offHeap
+    # The operator defaults instances to 1 unless spec.dynamicAllocation is enabled.
     replicas: >-
-      max(instances, spec.dynamicAllocation.initialExecutors, spec.dynamicAllocation.minExecutors, 0) if dynamic
+      max(default(instances, 0 if spec.dynamicAllocation.enabled else 1), initialExecutors, minExecutors) if dynamic
       else instances
     owner: {apiVersion: v1, kind: Pod, name: "${metadata.name}-driver"}
     podName: ${metadata.name}-exec
@@ -100,15 +133,16 @@ spec:
   - api: Volcano
     when: spec.batchScheduler == 'volcano'
     name: spark-${metadata.name}-pg
-    minMember: 1
     spec:
+      # The driver must start alone, but minResources covers the executors too.
+      minMember: 1
       queue: ${spec.batchSchedulerOptions.queue}
       priorityClassName: ${spec.batchSchedulerOptions.priorityClassName}
       minResources: ${spec.batchSchedulerOptions.resources}
   - api: Coscheduling
     when: spec.batchScheduler in ['kube-scheduler', 'scheduler-plugins-scheduler']
     name: ${metadata.name}-pg
-    minMember: 1
+    spec: {minMember: 1}
   scale:
   - {name: executor, field: spec.executor.instances}
   findings:
@@ -120,7 +154,9 @@ spec:
       spec.sparkConf['spark.kubernetes.driver.podTemplateFile'] or spec.sparkConf['spark.kubernetes.executor.podTemplateFile']
       or with_prefix(spec.sparkConf, 'spark.kubernetes.driver.volumes.')
       or with_prefix(spec.sparkConf, 'spark.kubernetes.executor.volumes.')
-      or with_prefix(spec.sparkConf, 'spark.kubernetes.driver.node.selector.')
-      or with_prefix(spec.sparkConf, 'spark.kubernetes.executor.node.selector.')
-      or with_prefix(spec.sparkConf, 'spark.driver.resource.') or with_prefix(spec.sparkConf, 'spark.executor.resource.')
-    message: the pod templates, volumes, node selectors and resources that sparkConf sets for one role are not simulated
+    message: the pod templates and volumes that sparkConf sets are not simulated
+  - when: >-
+      len(with_prefix(spec.sparkConf, 'spark.driver.resource.')) + len(with_prefix(spec.sparkConf, 'spark.executor.resource.'))
+      > len(with_prefix(spec.sparkConf, 'spark.driver.resource.gpu.'))
+      + len(with_prefix(spec.sparkConf, 'spark.executor.resource.gpu.'))
+    message: the resources other than GPUs that sparkConf requests are not simulated

@@ -8,7 +8,7 @@ spec:
     operator: kubeflow/trainer
     version: v2.3.0
     files: [pkg/runtime/core/trainingruntime.go, pkg/runtime/framework/plugins/]
-  leavesOut: [the order of its Jobs, exclusive placement, the overrides of releases before v2.2]
+  leavesOut: [the order of its Jobs, volumeClaimPolicies, the overrides of releases before v2.2]
   uses:
     runtime:
       kinds:
@@ -18,6 +18,10 @@ spec:
       name: spec.runtimeRef.name or '(unnamed)'
   let:
     jobSet: runtime.spec.template
+    # The last patch that sets an annotation of the JobSet wins.
+    annotations: collect(spec.runtimePatches, 'trainingRuntimeSpec', 'template', 'metadata', 'annotations')
+    queues: collect(annotations, 'scheduling.volcano.sh/queue-name')
+    topologies: collect(annotations, 'alpha.jobset.sigs.k8s.io/exclusive-topology')
     mpi: runtime.spec.mlPolicy.mpi
     nodes: default(spec.trainer.numNodes, runtime.spec.mlPolicy.numNodes, 1)
   suspended: spec.suspend
@@ -27,6 +31,15 @@ spec:
     each: jobSet.spec.replicatedJobs
     copies: 1 if item.template.metadata.labels['trainer.kubeflow.org/trainjob-ancestor-step'] else item.replicas
     let:
+      jobKey: sha1(metadata.namespace, '/', metadata.name, '-', item.name, '-', index)
+      topology: >-
+        item.template.metadata.annotations['alpha.jobset.sigs.k8s.io/exclusive-topology']
+        or topologies[len(topologies) - 1]
+        or jobSet.metadata.annotations['alpha.jobset.sigs.k8s.io/exclusive-topology']
+      byNodeLabel: >-
+        item.template.metadata.annotations['alpha.jobset.sigs.k8s.io/node-selector'] != null
+        or len(collect(annotations, 'alpha.jobset.sigs.k8s.io/node-selector')) > 0
+        or jobSet.metadata.annotations['alpha.jobset.sigs.k8s.io/node-selector'] != null
       isTrainer: item.template.metadata.labels['trainer.kubeflow.org/trainjob-ancestor-step'] == 'trainer'
       isMpiNode: mpi != null and item.name == 'node'
       pods: >-
@@ -44,24 +57,58 @@ spec:
       jobset.sigs.k8s.io/replicatedjob-name: ${item.name}
       jobset.sigs.k8s.io/group-name: ${default(item.groupName, 'default')}
       jobset.sigs.k8s.io/job-index: ${index}
-      jobset.sigs.k8s.io/job-key: ${sha1(metadata.namespace, '/', metadata.name, '-', item.name, '-', index)}
+      jobset.sigs.k8s.io/job-key: ${jobKey}
     patches:
     - ifAbsent: true
       spec: {restartPolicy: OnFailure}
     - each: spec.runtimePatches
       metadata: ${named(entry.trainingRuntimeSpec.template.spec.replicatedJobs, role).template.spec.template.metadata}
       spec: ${named(entry.trainingRuntimeSpec.template.spec.replicatedJobs, role).template.spec.template.spec}
+    - each: spec.runtimePatches
+      replaceLists: true
+      spec:
+        affinity: ${named(entry.trainingRuntimeSpec.template.spec.replicatedJobs, role).template.spec.template.spec.affinity}
+        tolerations: ${named(entry.trainingRuntimeSpec.template.spec.replicatedJobs, role).template.spec.template.spec.tolerations}
     - when: (isTrainer or (isMpiNode and mpi.runLauncherAsNode)) and named(pod.spec.containers, 'node')
       spec:
         containers:
         - name: node
           image: ${spec.trainer.image}
           resources: ${spec.trainer.resourcesPerNode}
+    # The exclusive placement of other Jobs selects this label, which has the pod's priority.
+    - when: not pod.spec.priorityClassName and not byNodeLabel
+      metadata:
+        labels: {jobset.sigs.k8s.io/priority: "0"}
+    # The operator gives these terms to each Job's first pod, and sends the others to that pod's domain.
+    - when: topology and not byNodeLabel
+      spec:
+        affinity:
+          podAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: ${topology}
+              namespaceSelector: {}
+              labelSelector:
+                matchExpressions:
+                - {key: jobset.sigs.k8s.io/job-key, operator: In, values: ["${jobKey}"]}
+          podAntiAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: ${topology}
+              namespaceSelector: {}
+              labelSelector:
+                matchExpressions:
+                - {key: jobset.sigs.k8s.io/job-key, operator: Exists}
+                - {key: jobset.sigs.k8s.io/job-key, operator: NotIn, values: ["${jobKey}"]}
+    - when: topology and byNodeLabel
+      spec:
+        nodeSelector:
+          alpha.jobset.sigs.k8s.io/namespaced-job: ${metadata.namespace}_${metadata.name}-${item.name}-${index}
+        tolerations:
+        - {key: alpha.jobset.sigs.k8s.io/no-schedule, operator: Exists, effect: NoSchedule}
   gangs:
   - api: Volcano
     when: runtime.spec.podGroupPolicy.volcano != null
     spec:
-      queue: ${jobSet.metadata.annotations['scheduling.volcano.sh/queue-name']}
+      queue: ${queues[len(queues) - 1] or jobSet.metadata.annotations['scheduling.volcano.sh/queue-name']}
       priorityClassName: ${pod.spec.priorityClassName}
       networkTopology: ${runtime.spec.podGroupPolicy.volcano.networkTopology}
   - api: Coscheduling
@@ -74,9 +121,11 @@ spec:
   - when: spec.podTemplateOverrides or spec.podSpecOverrides
     type: HidesPods
     message: its podTemplateOverrides or podSpecOverrides are not applied to its pods
-  - when: jobSet.metadata.annotations['alpha.jobset.sigs.k8s.io/exclusive-topology']
+  - when: jobSet.spec.volumeClaimPolicies
     type: HidesPods
-    message: the exclusive placement of its Jobs is not simulated
+    message: the claims of its runtime's volumeClaimPolicies are not simulated
+  - when: runtime.spec.mlPolicy.flux != null
+    message: the init container and volumes that Flux adds are not simulated
   - each: jobSet.spec.replicatedJobs
     when: item.dependsOn
     message: dependsOn is not simulated, so the Jobs of ${item.name} start together with the others
