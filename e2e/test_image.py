@@ -78,6 +78,13 @@ def test_the_image_has_its_python_version_and_the_c_kernels(built: image.Stage):
     assert version["compiled"]
 
 
+def test_the_image_has_the_descriptions_of_the_workload_kinds(built: image.Stage):
+    command = built.command(["simulate", "-f", "-"], {})
+    example = Path(__file__).parents[1] / "docs/examples/workload-kinds"
+    manifests = b"\n---\n".join((example / name).read_bytes() for name in ("nodes.yaml", "pytorchjob.yaml"))
+    assert b"default/train-worker-1" in subprocess.check_output(command, input=manifests, env=built.env)
+
+
 def test_the_image_schedules_with_a_clean_log(built: image.Stage, cluster: ControlPlane, helm: Helm, tmp_path: Path):
     api, port, log = cluster.api, free_port(), tmp_path / "log"
     with running_pod(built, cluster, helm, port, log):

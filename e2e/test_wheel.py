@@ -35,6 +35,13 @@ def test_the_demo_needs_no_arguments(site):
     assert "Why default/cache is on a1" in printed
 
 
+def test_the_wheel_has_the_descriptions_of_the_workload_kinds(site):
+    example = ROOT / "docs/examples/workload-kinds"
+    assert "default/train-worker-1" in bash(
+        site, f"berth simulate -f {example}/nodes.yaml -f {example}/pytorchjob.yaml"
+    )
+
+
 @pytest.mark.parametrize(
     ("line", "word"), [("-n shop pen", "pending"), ("explain statef", "statefulset"), ("pending -o w", "wide")]
 )

@@ -179,7 +179,11 @@ def _add_changes(group: argparse._ArgumentGroup) -> None:
         ("--cordon", "NODE", "mark a node unschedulable"),
         ("--uncordon", "NODE", "mark a node schedulable"),
         ("--remove-taint", "NODES:KEY[:EFFECT]", "remove a taint; NODES is a name, a glob or a label selector"),
-        ("--scale", "KIND/[NAMESPACE/]NAME=N", "scale a Deployment, StatefulSet, ReplicaSet or Job to N pods"),
+        (
+            "--scale",
+            "KIND/[NAMESPACE/]NAME=N",
+            "scale a Deployment, Job, RayCluster or other workload to N replicas; NAME:ROLE selects one of its roles",
+        ),
     ):
         group.add_argument(flag, action=_Change, metavar=metavar, default=argparse.SUPPRESS, help=text)
     group.add_argument(

@@ -15,7 +15,7 @@ from scheduler.assembly.errors import ManifestError
 from scheduler.simulate.controllers.job import COMPLETION_INDEX
 from scheduler.simulate.controllers.role_index import owns
 from scheduler.simulate.controllers.templates import matches_template
-from scheduler.simulate.findings import Finding, FindingKind
+from scheduler.simulate.findings import Finding, FindingKind, abbreviated
 from scheduler.simulate.kinds.documents import Document, DocumentKey, document_key
 from scheduler.simulate.kinds.expansion import Expansion, MissingObjectError, expand, title_of, without_pods
 from scheduler.simulate.kinds.expressions import ExpressionError
@@ -82,6 +82,7 @@ class Resolution:
         result = self._expand(description, document, parent)
         before = self._before(description, document, result)
         self._merge_workloads(description, document, before, result)
+        result.findings += self._unclaimed_pods(description, document, result)
         self.findings += result.findings
         previous = {document_key(item): item for item in before.objects}
         objects, result.objects = result.objects, []
@@ -196,6 +197,17 @@ class Resolution:
                     self.superseded.add((kind, namespace, workload.reference.name))
                     self.superseded.update(self._given_by_owner.get((kind, *document.key[1:]), ()))
             result.workloads.append(self.workloads[each.key])
+
+    def _unclaimed_pods(self, description: Description, document: Document, result: Expansion) -> list[Finding]:
+        """Report the object's pods that belong to no role, since the roles may then get duplicates of them."""
+        owned = self._pod_index.get((document.key[2], "owner", document.key[1], document.key[3]), ())
+        roles = [each for each in result.workloads if each.role is not None] if owned else []
+        claimed = {pod.metadata.name for each in roles for pod in self.pods(each)}
+        names = [pod.metadata.name for pod in owned if pod.metadata.name not in claimed and not is_terminal(pod)]
+        if not names or result.failed or result.ended:
+            return []
+        message = f"no role matches the labels of its pods {abbreviated(names)}, so they do not count as replicas"
+        return [Finding(FindingKind.NOT_SIMULATED, title_of(description, document), message, len(names))]
 
     def _has_outdated_pods(
         self, workload: Workload, before: Expansion, after: Expansion, previous: Mapping[WorkloadKey, Workload]

@@ -223,3 +223,11 @@ def test_one_more_object_expands_as_new_and_the_input_stays_as_read() -> None:
     assert [(each.name, each.replicas, each.stored) for each in expansion.workloads] == [("y-node-0", 3, False)]
     assert manifests.as_read()[1] == []
     assert [value["kind"] for _, value in manifests.custom.documents()] == ["TrainJob", "ClusterTrainingRuntime"]
+
+
+def test_a_pod_that_no_role_claims_is_reported() -> None:
+    dump = dump_of(sample("PyTorchJob"))
+    dump[-1]["metadata"]["labels"] = {}
+    assert [each.message for each in read(dump).findings] == [
+        "no role matches the labels of its pods x-worker-1, so they do not count as replicas"
+    ]

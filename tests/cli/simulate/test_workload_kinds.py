@@ -1,0 +1,96 @@
+"""Tests the verdicts of `berth simulate` on objects of described kinds."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import pytest
+
+from tests.simulate.kinds.samples import POD_COUNTS, description, dump_of, parsed, sample, trainer
+
+if TYPE_CHECKING:
+    from tests.cli.runs import Run
+
+EXAMPLES = Path(__file__).parents[3] / "docs/examples"
+VOLCANO = ("--volcano-conf", str(EXAMPLES / "volcano/scheduler.conf"))
+
+
+def nodes(*cpus: int) -> list[dict[str, Any]]:
+    return [
+        {
+            "apiVersion": "v1",
+            "kind": "Node",
+            "metadata": {"name": f"n{number}", "labels": {"rack": f"r{number}"}},
+            "status": {"allocatable": {"cpu": str(cpu), "memory": "64Gi", "pods": "99"}},
+        }
+        for number, cpu in enumerate(cpus, 1)
+    ]
+
+
+def files(run: Run, *inputs: list[dict[str, Any]]) -> list[str]:
+    paths = (run.write(f"{number}.json", json.dumps(each)) for number, each in enumerate(inputs))
+    return [word for path in paths for word in ("-f", path)]
+
+
+def placed(run: Run, *flags: str) -> dict[str, str | None]:
+    return {each["pod"].removeprefix("default/"): each["node"] for each in run.decisions(*flags)}
+
+
+@pytest.mark.parametrize("flags", [(), VOLCANO])
+@pytest.mark.parametrize(("cores", "status"), [(1, 0), (32, 1)])
+def test_a_spark_application_fails_if_its_executors_do_not_fit(run: Run, flags: Any, cores: int, status: int) -> None:
+    app = sample(
+        "SparkApplication", executor={"instances": 2, "cores": cores}, batchScheduler="volcano" if flags else None
+    )
+    assert run(*files(run, nodes(4), [app]), *flags, "--fail-on", "pending", "--fail-on", "not-simulated") == status
+
+
+@pytest.mark.parametrize(("cpus", "flags", "status"), [(2, VOLCANO, 0), (1, VOLCANO, 1), (2, (), 1)])
+def test_a_volcano_cron_job_passes_only_if_its_run_is_placed(run: Run, cpus: int, flags: Any, status: int) -> None:
+    assert run(*files(run, nodes(cpus), [sample("CronJob")]), *flags, "--fail-on", "pending") == status
+
+
+@pytest.mark.parametrize(("cpus", "count"), [(3, 3), (2, 0)])
+@pytest.mark.parametrize("api", ["Volcano", "Coscheduling", "Kubernetes"])
+def test_a_gang_starts_whole_or_not_at_all(run: Run, api: str, cpus: int, count: int) -> None:
+    flags = {
+        "Volcano": VOLCANO,
+        "Coscheduling": ("--config", str(EXAMPLES / "coscheduling/config.yaml")),
+        "Kubernetes": ("--feature-gates", "GenericWorkload=true"),
+    }[api]
+    kind = description(f"{{roles: [{{template: spec.template, replicas: 3}}], gangs: [{{api: {api}}}]}}")
+    document = trainer("template: POD")
+    document["spec"]["template"]["spec"]["schedulerName"] = "volcano" if api == "Volcano" else "berth"
+    result = placed(run, *files(run, nodes(cpus), [kind, document]), *flags)
+    assert (len(result), sum(node is not None for node in result.values())) == (3, count)
+
+
+@pytest.mark.parametrize("kind", POD_COUNTS)
+def test_a_drain_moves_the_pods_of_each_kind(run: Run, kind: str) -> None:
+    result = placed(
+        run, *files(run, [*nodes(9, 9), *dump_of(sample(kind))]), "--drain", "n1", "--fail-on", "new-pending"
+    )
+    assert list(result.values()) == ["n2"] * POD_COUNTS[kind]
+    assert sum(each["available"] for each in json.loads(run.out)["workloads"]) == POD_COUNTS[kind]
+
+
+def test_exclusive_topology_gives_each_group_its_own_domain(run: Run) -> None:
+    document = sample("LeaderWorkerSet")
+    document["metadata"]["annotations"] = {"leaderworkerset.sigs.k8s.io/exclusive-topology": "rack"}
+    result = placed(run, *files(run, nodes(9, 9), [document]))
+    assert sorted(len({node for pod, node in result.items() if pod[2] == group}) for group in "01") == [1, 1]
+    assert set(result.values()) == {"n1", "n2"}
+
+
+def test_new_pending_tells_the_change_from_the_dump(run: Run) -> None:
+    dump = [*nodes(2), *dump_of(sample("PyTorchJob"))[:-1]]
+    check = ("--fail-on", "new-pending")
+    assert run(*files(run, dump), "--fail-on", "pending") == 1
+    assert run(*files(run, dump, [sample("PyTorchJob")]), *check) == 0
+    assert run(*files(run, dump), "--scale", "pytorchjob/x=3", *check) == 1
+    changed = sample("PyTorchJob")
+    changed["spec"]["pytorchReplicaSpecs"]["Master"]["template"]["spec"] |= parsed("nodeSelector: {rack: r1}")
+    assert run(*files(run, dump, [changed]), *check) == 1
+    assert "its pod template changes" in run.err
