@@ -79,9 +79,12 @@ def create(world: World, item: T, *, owner: str = "", strict: bool = True) -> T 
 def try_create(world: World, item: T, *, strict: bool = True) -> T | Rejection:
     """Admit and store an object, with a pod's generated claims or a claim's volume. Return it, or the rejection.
 
-    An invalid object raises AdmissionError if `strict` is set, and is rejected otherwise.
+    An invalid object raises AdmissionError if `strict` is set. Otherwise it is rejected, and a pod that has a
+    priority is taken for a copy of one that was admitted earlier.
     """
     try:
+        if isinstance(item, Pod) and not strict:
+            item = world.index(AdmissionPlugins).with_current_priority(item)
         item = _admit(world, replace(item, metadata=_identify(world, item)))
     except ForbiddenError as exc:
         return exc.rejection

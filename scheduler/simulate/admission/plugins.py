@@ -55,6 +55,10 @@ class AdmissionPlugins:
         pod = replace(pod, spec=self._last[1])
         return merge_label_keys(pod) if is_enabled("MatchLabelKeys") else pod
 
+    def with_current_priority(self, pod: Pod) -> Pod:
+        """Resolve the class of a pod that copies an admitted one again. Raises ForbiddenError."""
+        return self._priorities.for_copy(pod) if is_enabled("Priority") else pod
+
     def admit_claim(self, claim: PersistentVolumeClaim) -> PersistentVolumeClaim:
         """Return the claim as it would be stored. Raises AdmissionError and ForbiddenError."""
         _require_valid(claim, claim_problems(claim))

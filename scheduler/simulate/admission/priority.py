@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from scheduler.api.decode import decode_as
 from scheduler.api.kinds import manifest_of
-from scheduler.simulate.admission.errors import AdmissionError
+from scheduler.simulate.admission.errors import AdmissionError, ForbiddenError
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -44,6 +44,21 @@ class Priorities:
             preemption_policy=pod.spec.preemption_policy or policy,
         )
         return replace(pod, spec=spec)
+
+    def for_copy(self, pod: Pod) -> Pod:
+        """Return a copy of an admitted pod with the priority that it would get now. Raises ForbiddenError.
+
+        It keeps its priority if there are no classes at all, since the input may just omit them.
+        """
+        name, priority = pod.spec.priority_class_name, pod.spec.priority
+        if priority is None or not self._classes or (priority and not name):
+            return pod
+        if name and name not in self._classes and name not in _SYSTEM_PRIORITIES:
+            raise ForbiddenError("Priority", f"no PriorityClass with name {name} was found")
+        found = self._class_of(pod, name)
+        if found is None or found[:2] == (name, priority):
+            return pod
+        return self.resolved(replace(pod, spec=replace(pod.spec, preemption_policy=None)))
 
     def resolved_group(self, group: CustomObject) -> Model:
         """Return the PodGroup with its class's priority, unless it sets one. Raises AdmissionError like `resolved`."""
