@@ -148,7 +148,7 @@ def _default_storage_class(storage_class: Json) -> None:
 
 
 def _default_csi_driver(driver: Json) -> None:
-    _fill(_child(driver, "spec"), storageCapacity=False, preventPodSchedulingIfMissing=False)
+    _fill(_child(driver, "spec"), attachRequired=True, storageCapacity=False, preventPodSchedulingIfMissing=False)
 
 
 def _default_attachment(attachment: Json) -> None:

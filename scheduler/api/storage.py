@@ -150,6 +150,7 @@ class CSIDriverSpec(Model, frozen=True, kw_only=True):
 
     storage_capacity: bool | None = None
     prevent_pod_scheduling_if_missing: bool | None = None
+    attach_required: bool | None = None
 
 
 class CSIDriver(Model, frozen=True, kw_only=True):

@@ -87,6 +87,8 @@ def _print_bound(decision: PodDecision) -> None:
 def _reason(decision: PodDecision) -> str:
     record = decision.record
     fit, total = len(record.feasible), len(record.feasible) + len(record.infeasible)
+    if not fit:
+        return decision.message
     if fit == 1:
         return f"the only one of {total} nodes that fits"
     points = record.feasible[decision.node or ""].total
@@ -98,7 +100,7 @@ def _reason(decision: PodDecision) -> str:
 def _report_parts(report: DemoReport) -> list[Part]:
     from scheduler.explain.text import table, whynot
     from scheduler.explain.text.grid import Styled
-    from scheduler.simulate.decisions import SCHEDULED
+    from scheduler.simulate.decisions import SCHEDULED, UNSCHEDULABLE
 
     parts: list[Part] = []
     bound = len(report.with_status(SCHEDULED))
@@ -112,6 +114,9 @@ def _report_parts(report: DemoReport) -> list[Part]:
         if pending.why_not is not None:
             parts += whynot.helps(pending.why_not)
         parts.append(Styled(f"its event: {pending.message}", "dim"))
+    if others := [each for each in report.decisions if each.status not in (SCHEDULED, UNSCHEDULABLE)]:
+        parts.append(Styled("\nOther pods that do not run", "bold"))
+        parts += [Styled(f"{decision.pod}: {decision.message}") for decision in others]
     if report.gated:
         parts.append(Styled("\nGated pods", "bold"))
         for decision in report.gated:

@@ -225,9 +225,13 @@ class Scheduler:
         entry = self.queue.pop()
         if entry is None:
             return False
+        self.attempt(entry)
+        return True
+
+    def attempt(self, entry: QueuedPod) -> None:
+        """Run the scheduling cycle of a popped pod or group."""
         groups = self.pod_groups
         self.queue.attempt(entry, groups.schedule if groups is not None and entry.pod.group else self._schedule)
-        return True
 
     def change_profile(self, profile: Profile) -> None:
         """Replace the profile of the same name between two cycles.

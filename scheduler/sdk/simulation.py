@@ -111,7 +111,7 @@ def simulate(
         result = SimulationResult({decision.pod: decision for decision in decisions})
         result.workloads = tuple(simulation.workloads())
         result.volcano = simulation.volcano
-        result.findings = tuple(dict.fromkeys([*inputs.findings, *world.findings, *simulation.findings]))
+        result.findings = tuple(dict.fromkeys([*inputs.findings, *simulation.all_findings]))
         return result
 
     return asyncio.run(run())

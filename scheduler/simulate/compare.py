@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
@@ -11,7 +12,8 @@ import numpy as np
 from scheduler.client.kinds import PODS
 from scheduler.explain.record import NodeRejection, NodeScore
 from scheduler.simulate.balance import Balance, balance
-from scheduler.simulate.decisions import EVICTED, GATED
+from scheduler.simulate.decisions import DELETED, EVICTED, GATED, LOST, SCHEDULED
+from scheduler.simulate.findings import FindingKind
 from scheduler.simulate.group_report import GroupReport  # noqa: TC001 - msgspec resolves annotations at run time
 
 if TYPE_CHECKING:
@@ -44,6 +46,7 @@ class Side(msgspec.Struct, frozen=True, omit_defaults=True):
     evicted: int
     balance: Balance
     volcano: GroupReport | None = None
+    lost: int = 0
 
 
 class Place(msgspec.Struct, frozen=True):
@@ -149,7 +152,7 @@ async def compare(
 def _differ(a: Place | None, b: Place | None) -> bool:
     if a is None or b is None:
         return True
-    return a.node != b.node or (a.node is None and a.status != b.status)
+    return a.node != b.node or (a.status != b.status and not {a.status, b.status} <= {SCHEDULED, RUNNING})
 
 
 def _places(decisions: Sequence[PodDecision], simulation: Simulation) -> dict[str, Place]:
@@ -159,8 +162,8 @@ def _places(decisions: Sequence[PodDecision], simulation: Simulation) -> dict[st
         for pod in simulation.cluster.list(PODS)
         if pod.spec.node_name
     }
-    places.update((each.pod, Place(each.node, each.status, each.message)) for each in decisions)
-    return places | _evictions(simulation.volcano)
+    decided = {each.pod: Place(each.node, each.status, each.message) for each in decisions}
+    return _evictions(simulation.volcano) | places | decided
 
 
 def _evictions(report: GroupReport | None) -> dict[str, Place]:
@@ -169,13 +172,13 @@ def _evictions(report: GroupReport | None) -> dict[str, Place]:
 
 
 def _side(name: str, decisions: Sequence[PodDecision], simulation: Simulation) -> Side:
-    scheduled = sum(1 for decision in decisions if decision.node is not None)
-    gated = sum(1 for decision in decisions if decision.status == GATED)
+    counts = Counter(decision.status for decision in decisions)
     return Side(
         name=name,
-        scheduled=scheduled,
-        pending=len(decisions) - scheduled - gated,
-        gated=gated,
+        scheduled=counts[SCHEDULED],
+        pending=len(decisions) - sum(counts[status] for status in (SCHEDULED, GATED, LOST, DELETED)),
+        gated=counts[GATED],
+        lost=sum(finding.kind is FindingKind.LOST_POD for finding in simulation.findings),
         evicted=sum(len(decision.victims) for decision in decisions) + len(_evictions(simulation.volcano)),
         balance=balance(simulation),
         volcano=simulation.volcano,

@@ -27,7 +27,15 @@ SCHEDULED: Final = "Scheduled"
 UNSCHEDULABLE: Final = "Unschedulable"
 GATED: Final = "Gated"
 ERROR: Final = "Error"
+NOT_CREATED: Final = "NotCreated"
+NOT_STARTED: Final = "NotStarted"
+"""It has a node, but the kubelet cannot start it."""
 EVICTED: Final = "Evicted"
+"""It was evicted, and the simulation cannot tell what becomes of its replacement."""
+LOST: Final = "Lost"
+"""It was evicted or lost its node, and nothing recreates it."""
+DELETED: Final = "Deleted"
+"""It is gone, and its controller does not need it."""
 
 
 class AllocatedDevice(msgspec.Struct, frozen=True):
@@ -68,6 +76,8 @@ class Decisions:
 
     def __init__(self, *, details: bool) -> None:
         self.last: dict[tuple[str, str], PodDecision] = {}
+        self.outdated: set[tuple[str, str]] = set()
+        """The names whose pod was removed since its last attempt, if it had any."""
         self.attempts = 0
         self._details = details
         self._known = KnownScores()
@@ -77,6 +87,7 @@ class Decisions:
         self.attempts += 1
         # A retried pod moves to the end of the order.
         before = self.last.pop(entry.name, None)
+        self.outdated.discard(entry.name)
         post_filter = decision.cycle.post_filter if decision is not None else None
         evicted = post_filter.result.victims if post_filter is not None and post_filter.result is not None else ()
         victims = before.victims if before is not None else ()
@@ -112,6 +123,7 @@ class Decisions:
         """Drop the decision on a pod that its controller deleted, unless it was placed by preempting others."""
         if name in self.last and not (self.last[name].node and self.last[name].victims):
             del self.last[name]
+        self.outdated.add(name)
 
     def _record(self, decision: Decision | None, failure: Failure | None) -> DecisionRecord:
         if decision is not None and self._details:

@@ -1,42 +1,32 @@
-"""Runs the full scheduler (loop, queue, binding cycles and events) on an in-process cluster."""
+"""Runs a simulation for `berth demo`, and picks the decisions worth showing."""
 
 from __future__ import annotations
 
-import asyncio
-import random
 import time
-from collections import Counter
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from scheduler.api.conditions import is_terminal
-from scheduler.api.objects import Pod
 from scheduler.api.topology_labels import ZONE_LABEL
-from scheduler.assembly.build import assemble, connect
 from scheduler.client.kinds import NODES, PODS
-from scheduler.client.memory import MemoryCluster, MemoryWriter
 from scheduler.explain.comparison import compare
-from scheduler.simulate.admission import admitted
-from scheduler.simulate.decisions import SCHEDULED, UNSCHEDULABLE, Decisions, PodDecision, gated_pods, unlogged
-from scheduler.simulate.devices.problems import claim_findings
-from scheduler.simulate.devices.stand_in import DeviceStandIn
+from scheduler.simulate.decisions import (
+    DELETED,
+    GATED,
+    SCHEDULED,
+    UNSCHEDULABLE,
+    PodDecision,
+)
 from scheduler.simulate.findings import Finding, FindingKind
-from scheduler.simulate.pending import with_reasons
-from scheduler.simulate.rollout.ordered import HeldPods
-from scheduler.simulate.volume_controller import VolumeControllerStandIn
-from scheduler.simulate.world import World
+from scheduler.simulate.simulation import Simulation
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Mapping, Sequence
 
     from scheduler.config.features import FeatureGates
     from scheduler.config.types import KubeSchedulerConfiguration
-    from scheduler.cycle.scheduler import Scheduler
     from scheduler.framework.handle import Factory
-
-_POLL_SECONDS: Final = 0.01
-_TIMEOUT_SECONDS: Final = 1.5
+    from scheduler.simulate.world import World
 
 
 class DemoReport(msgspec.Struct, frozen=True):
@@ -52,8 +42,8 @@ class DemoReport(msgspec.Struct, frozen=True):
 
     @property
     def left(self) -> int:
-        """The number of pods without a node."""
-        return len(self.gated) + sum(1 for decision in self.decisions if decision.node is None)
+        """The number of pods that do not run."""
+        return len(self.gated) + sum(1 for decision in self.decisions if decision.status != SCHEDULED)
 
     @property
     def clearest(self) -> PodDecision | None:
@@ -68,7 +58,7 @@ class DemoReport(msgspec.Struct, frozen=True):
 
 
 class Demo:
-    """A scheduler on a cluster of `objects`, which came from `world`. `bound` is called for each bound pod."""
+    """A scheduler on a cluster of `objects`, which came from `world`. `bound` receives each placed pod."""
 
     def __init__(
         self,
@@ -82,27 +72,10 @@ class Demo:
         world: World | None = None,
     ) -> None:
         self._bound = bound
-        self._last = 0.0
-        self._decisions = Decisions(details=True)
-        self.cluster = MemoryCluster()
-        self._world = World(()) if world is None else world
-        self._held = HeldPods(self._world, self.cluster)
-        self._scheduler: Scheduler = assemble(
-            config,
-            registry=registry,
-            gates=gates,
-            writer=MemoryWriter(self.cluster),
-            random_source=random.Random(seed),
-            details=True,
-            decided=self._decisions.add,
-            hostname="demo",
+        self._simulation = Simulation(
+            objects, config, registry=registry, gates=gates, details=True, seed=seed, world=world
         )
-        for item in admitted(objects):
-            if not (isinstance(item, Pod) and self._held.hold(item)):
-                self.cluster.put(item)
-        VolumeControllerStandIn(self.cluster)
-        connect(self._scheduler, self.cluster)
-        self._devices = DeviceStandIn(self.cluster)
+        self.cluster = self._simulation.cluster
 
     @property
     def summary(self) -> str:
@@ -116,53 +89,26 @@ class Demo:
         return ", ".join(parts)
 
     def findings(self) -> list[Finding]:
-        """Return the findings about objects that the run did not create or simulate."""
-        message = "the demo does not roll out changes; use berth simulate"
-        subjects = (f"{one.kind} {one.namespace}/{one.name}" for one in self._world.rollouts.values())
-        rollouts = (Finding(FindingKind.NOT_SIMULATED, subject, message) for subject in subjects)
-        profiles = self._scheduler.profiles
-        unbound = (pod for pod in self.cluster.list(PODS) if not (pod.spec.node_name or is_terminal(pod)))
-        foreign = Counter(pod.spec.scheduler_name for pod in unbound if pod.spec.scheduler_name not in profiles)
-        advice = f"the demo schedules only pods with schedulerName {', '.join(profiles)}; use berth simulate"
+        """Return the findings of the run, and one for each scheduler whose pods it skipped."""
+        simulation = self._simulation
+        profiles = ", ".join(simulation.scheduler.profiles)
+        advice = f"the demo schedules only pods with schedulerName {profiles}; use berth simulate"
         skipped = (
-            Finding(FindingKind.NOT_SIMULATED, f"schedulerName {name}", advice, n) for name, n in foreign.items()
+            Finding(FindingKind.NOT_SIMULATED, f"schedulerName {name}", advice, count)
+            for name, count in simulation.foreign.items()
         )
-        devices = [*claim_findings(self.cluster, foreign), *self._devices.findings()]
-        return [*self._world.findings, *self._held.findings(), *rollouts, *skipped, *devices]
+        return [*simulation.all_findings, *skipped]
 
     async def run(self) -> DemoReport:
-        """Run the scheduler until it is idle or the demo times out, and return the report."""
-        self.cluster.informer(PODS).add_handler(self._changed)
-        self.cluster.informer(PODS).add_handler(self._held.pod_changed)
-        self.cluster.sync()
-        start = self._last = time.perf_counter()
-        loop = asyncio.create_task(self._scheduler.run())
-        try:
-            with unlogged():
-                await self._wait_until_idle(start + _TIMEOUT_SECONDS)
-        finally:
-            self._scheduler.stop()
-            await loop
-        last = self._decisions.last
-        return DemoReport(
-            with_reasons(self._scheduler, last.values()),
-            with_reasons(self._scheduler, gated_pods(self._scheduler.queue, leaving_out=last)),
-            self._last - start,
-        )
-
-    def _changed(self, _old: Pod | None, new: Pod | None) -> None:
-        self._last = time.perf_counter()
-        if new is not None and new.spec.node_name:
-            decision = self._decisions.last.get((new.metadata.namespace, new.metadata.name))
-            if decision is not None:
+        """Run the simulation to its end, and return the report."""
+        start = time.perf_counter()
+        decisions = await self._simulation.run()
+        seconds = time.perf_counter() - start
+        for decision in decisions:
+            if decision.status == SCHEDULED:
                 self._bound(decision)
-
-    async def _wait_until_idle(self, deadline: float) -> None:
-        """Wait until two consecutive polls find no pod ready or binding, or until the deadline."""
-        idle_polls = 0
-        while idle_polls < 2 and time.perf_counter() < deadline:
-            await asyncio.sleep(_POLL_SECONDS)
-            idle_polls = 0 if self._scheduler.queue.ready or self._scheduler.binding else idle_polls + 1
+        gated = [decision for decision in decisions if decision.status == GATED]
+        return DemoReport([each for each in decisions if each.status not in (GATED, DELETED)], gated, seconds)
 
 
 def _lead(decision: PodDecision) -> int:

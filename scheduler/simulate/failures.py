@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from scheduler.simulate.decisions import GATED
+from scheduler.simulate.decisions import DELETED, GATED
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class Failures(msgspec.Struct, frozen=True):
-    """The ungated pods without a node, and the findings that are failures."""
+    """The pods that need a node and have none, and the findings that are failures."""
 
     pods: tuple[str, ...] = ()
     findings: tuple[Finding, ...] = ()
@@ -25,7 +25,7 @@ class Failures(msgspec.Struct, frozen=True):
     @classmethod
     def of(cls, decisions: Sequence[PodDecision], findings: Sequence[Finding]) -> Failures:
         """Return the failures of one simulation."""
-        pods = tuple(decision.pod for decision in decisions if decision.node is None and decision.status != GATED)
+        pods = tuple(each.pod for each in decisions if each.node is None and each.status not in (GATED, DELETED))
         return cls(pods, tuple(finding for finding in findings if finding.is_failure))
 
     @property

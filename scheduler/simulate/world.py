@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import copy
 import difflib
 from fnmatch import fnmatchcase
-from typing import TYPE_CHECKING, Any, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Final, Protocol, TypeVar
+
+import msgspec
 
 from scheduler.api.objects import Node, Pod
 from scheduler.api.resources import resource_of
@@ -21,6 +24,9 @@ if TYPE_CHECKING:
 
 Key = tuple[str, str]
 """Namespace ("" for kinds that have none) and name."""
+
+PREEMPTED: Final = "preempted"
+_UID_PREFIX: Final = "what-if-"
 
 
 class ChangeError(ValueError):
@@ -41,11 +47,34 @@ class Index(Protocol):
         """Account for an added (`old` is None), replaced or removed (`new` is None) object."""
 
 
+class Removal(msgspec.Struct, frozen=True):
+    """Why a pod left its node, and what stands in the way of a replacement, if anything.
+
+    `owner` is the display name of its workload. A `lost` pod is needed, but nothing recreates it.
+    """
+
+    cause: str
+    owner: str
+    obstacle: str = ""
+    lost: bool = False
+
+    def __str__(self) -> str:
+        return f"{self.cause}; {self.obstacle or 'it is not recreated'}"
+
+    @property
+    def preempted(self) -> bool:
+        """Whether a scheduler evicted the pod."""
+        return self.cause.startswith(PREEMPTED)
+
+
 class World:
     """Cluster objects by kind and name, in insertion order, and the workloads that create pods.
 
     - `now`: the time in seconds since the epoch.
-    - `evicted`: the pods that drains evicted, as they were before.
+    - `drained`: the names of the drained nodes.
+    - `draining`: the pods that are still on those nodes, because a disruption budget has to allow their eviction.
+    - `evicted`: the pods that drains evicted without asking a budget, as they were before.
+    - `removed`: the pods that were evicted or lost their node. A replacement has the same key.
     - `rollouts`: the workloads whose controllers would replace outdated pods.
     - `waits_for`: for a new pod of an OrderedReady StatefulSet, the pending pod that must run first.
     """
@@ -55,7 +84,10 @@ class World:
         self.workloads = list(workloads)
         self.now = now
         self.findings: list[Finding] = []
+        self.drained: set[str] = set()
+        self.draining: dict[Key, Pod] = {}
         self.evicted: list[Pod] = []
+        self.removed: dict[Key, Removal] = {}
         self.rollouts: dict[WorkloadKey, Workload] = {}
         self.waits_for: dict[Key, Key] = {}
         self.added_nodes = 0
@@ -82,6 +114,15 @@ class World:
     def objects(self) -> list[Model]:
         """Return all objects, grouped by kind."""
         return [item for kind in self._kinds.values() for item in kind.values()]
+
+    def copy(self) -> World:
+        """Return an independent world, with copies of the indexes."""
+        shared = (*self.objects(), *self.workloads, *self.evicted, *self.removed.values())
+        return copy.deepcopy(self, {id(item): item for item in shared})
+
+    def is_generated(self, item: Pod) -> bool:
+        """Return whether the pod was created here, rather than read from the input."""
+        return item.metadata.uid.startswith(_UID_PREFIX)
 
     def put(self, item: Model) -> None:
         """Add an object, or replace the one with the same key and keep its position."""
@@ -115,7 +156,7 @@ class World:
     def uid(self) -> str:
         """Return a new unique UID."""
         self._uid_count += 1
-        return f"what-if-{self._uid_count:06}"
+        return f"{_UID_PREFIX}{self._uid_count:06}"
 
     def free_name(self, kind: type[Model], namespace: str, stem: str) -> str:
         """Return an unused name for an object of the kind: the stem followed by the next free number."""

@@ -54,7 +54,7 @@ class Checks:
 
     def add(self, world: World, simulation: Simulation, decisions: Sequence[PodDecision]) -> None:
         """Record a finished simulation of `world`."""
-        findings = [*self._setting.manifests.findings, *_findings(world, simulation), *self._foreign(simulation)]
+        findings = [*self._setting.manifests.findings, *simulation.all_findings, *self._foreign(simulation)]
         if self._first.takes_all:
             findings += self._adopted(world)
         self._sides.append(findings)
@@ -130,7 +130,7 @@ class Checks:
         simulation = replace(setting, manifests=manifests).of_world(world, given)
         decisions = asyncio.run(simulation.run())
         skipped = _skipped_new_pods(simulation.foreign, manifests)
-        failures = Failures.of(decisions, [*manifests.findings, *skipped, *_findings(world, simulation)])
+        failures = Failures.of(decisions, [*manifests.findings, *skipped, *simulation.all_findings])
         assumed = [each.title for each in manifests.workloads.values() if not each.stored]
         assumed += [finding.subject for finding in manifests.findings]
         if failures.subjects and assumed:
@@ -156,7 +156,3 @@ def _pending_by_scheduler(world: World) -> Counter[str]:
 
 def _count_pending(pods: Iterable[Pod]) -> Counter[str]:
     return Counter(pod.spec.scheduler_name for pod in pods if not pod.spec.node_name and not is_terminal(pod))
-
-
-def _findings(world: World, simulation: Simulation) -> list[Finding]:
-    return list(dict.fromkeys([*world.findings, *simulation.findings]))

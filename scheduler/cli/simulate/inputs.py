@@ -233,8 +233,8 @@ def _change(flag: str, value: str, manifests: Manifests) -> Change:
 
     parsers: Mapping[str, Callable[[str], Change]] = {
         "--add-nodes": parse.parse_add_nodes,
-        "--without-node": nodes.WithoutNode,
-        "--drain": nodes.Drain,
+        "--without-node": lambda text: nodes.WithoutNode(text, realistic=True),
+        "--drain": lambda text: nodes.Drain(text, realistic=True),
         "--cordon": nodes.Cordon,
         "--uncordon": nodes.Uncordon,
         "--remove-taint": parse.parse_remove_taint,

@@ -123,9 +123,6 @@ def _unapplied(ownership: Ownership, workload: Workload) -> Iterator[Finding]:
         )
     if _misses_own_pods(workload):
         yield Finding(FindingKind.NOT_CREATED, title, "it would be rejected: its selector does not match its template")
-    if (node := workload.template.spec.node_name) and not workload.stored:
-        message = f"its pods set nodeName and bypass the scheduler; whether {node} can run them is not checked"
-        yield Finding(FindingKind.NOT_SIMULATED, title, message)
     parent = ownership.workload((workload.owner, workload.namespace, workload.owner_name))
     if workload.owner == DEPLOYMENT and parent is None and len(pods) < workload.replicas:
         message = "its missing pods are not created, because the input lacks its Deployment"

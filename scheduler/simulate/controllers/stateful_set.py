@@ -88,9 +88,9 @@ class StatefulSetController(Controller):
         if (unready := self._first_unready) is not None and any(self.slot_of(pod) not in self.slots() for pod in pods):
             self.report(FindingKind.NOTE, f"it does not scale down until {unready.metadata.name} is ready")
         if self.workload.ordered:
-            pending = sorted((pod for pod in pods if not pod.spec.node_name), key=self.slot_of)
+            pending = sorted((pod for pod in pods if not pod.spec.node_name or pod is unready), key=self.slot_of)
             for before, pod in itertools.pairwise(pending):
-                if not pod.metadata.creation_timestamp:
+                if not (pod.metadata.creation_timestamp or pod.spec.node_name):
                     self.world.waits_for[key_of(pod)] = key_of(before)
 
     @property

@@ -75,6 +75,9 @@ class Rollout(ABC):
     def pod_removed(self, pod: Pod) -> None:
         """Account for a pod that the rollout deleted or the scheduler preempted."""
 
+    def replace(self, pod: Pod) -> None:  # noqa: B027
+        """Recreate an evicted pod. By default, `pod_removed` has queued its slot for the next step."""
+
     def _is_outdated(self, pod: Pod) -> bool:
         return not self._controller.is_current(pod)
 

@@ -1,4 +1,4 @@
-"""Finds the disruption budgets that would block a drain.
+"""Evaluates disruption budgets, and finds those that would have blocked evictions that were made without asking.
 
 `kubectl drain` retries evictions, so a budget blocks only if it is still exhausted once the replacements run.
 Sources: pkg/controller/disruption/disruption.go and pkg/registry/core/pod/storage/eviction.go.
@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from scheduler.api.conditions import is_terminal, is_terminating
 from scheduler.api.objects import PodDisruptionBudget
@@ -27,6 +27,31 @@ if TYPE_CHECKING:
     from scheduler.simulate.workloads import Workload, WorkloadKey
     from scheduler.simulate.world import Key, World
 
+NOT_SCALABLE: Final = "maxUnavailable and percentages need pods of a scalable controller"
+
+
+class BudgetIndex:
+    """A world's disruption budgets, by namespace and a label that they require."""
+
+    def __init__(self, world: World) -> None:
+        self._index: dict[tuple[str, Label | None], list[tuple[PodDisruptionBudget, Selector]]] = defaultdict(list)
+        for (namespace, _), source in world.of(PodDisruptionBudget).items():
+            try:
+                selector = compile_label_selector(source.spec.selector)
+            except SelectorError:
+                continue  # The eviction API also skips such a budget.
+            self._index[namespace, selector.label].append((source, selector))
+
+    def selecting(self, pod: Pod) -> list[PodDisruptionBudget]:
+        """Return the budgets that select the pod."""
+        namespace, labels = pod.metadata.namespace or "default", pod.metadata.labels
+        found = (each for label in (None, *labels.items()) for each in self._index.get((namespace, label), ()))
+        return [source for source, selector in found if selector.matches(labels)]
+
+    def protects(self, pod: Pod) -> bool:
+        """Return whether a budget has to allow the pod's eviction. Pods in the phase Pending are evicted regardless."""
+        return pod.status.phase != "Pending" and not is_terminating(pod) and bool(self.selecting(pod))
+
 
 @dataclass
 class _Budget:
@@ -36,7 +61,6 @@ class _Budget:
     """
 
     source: PodDisruptionBudget
-    selector: Selector
     pods: list[Pod] = field(default_factory=list)
     evicted: list[Pod] = field(default_factory=list)
     shared: list[Pod] = field(default_factory=list)
@@ -58,28 +82,14 @@ def blocked_drains(world: World, final_pods: Iterable[Pod]) -> Iterator[Finding]
             yield Finding(FindingKind.BLOCKED_DRAIN, subject, message, count)
 
 
-def _by_label(world: World) -> dict[tuple[str, Label | None], list[_Budget]]:
-    """Index the budgets by namespace and a label that they require."""
-    index = defaultdict(list)
-    for (namespace, _), source in world.of(PodDisruptionBudget).items():
-        try:
-            selector = compile_label_selector(source.spec.selector)
-        except SelectorError:
-            continue  # The eviction API also skips such a budget.
-        index[namespace, selector.label].append(_Budget(source, selector))
-    return index
-
-
 def _affected(world: World, final: Mapping[Key, Pod]) -> list[_Budget]:
     """Return the budgets that select an evicted pod. Pods in the phase Pending are evicted without a check."""
-    index = _by_label(world)
+    index, found = BudgetIndex(world), {key: _Budget(each) for key, each in world.of(PodDisruptionBudget).items()}
     evicted = {key_of(pod): pod for pod in world.evicted if pod.status.phase != "Pending"}
     for key, pod in {**final, **evicted}.items():
         if is_terminal(pod) or is_terminating(pod):
             continue
-        labels = pod.metadata.labels
-        candidates = (budget for label in (None, *labels.items()) for budget in index.get((key[0], label), ()))
-        budgets = [budget for budget in candidates if budget.selector.matches(labels)]
+        budgets = [found[key_of(source)] for source in index.selecting(pod)]
         rolled_out = key not in final and key in world.pods and key not in world.waits_for
         for budget in budgets:
             if not rolled_out:  # Otherwise its successor is counted, under another name.
@@ -88,7 +98,7 @@ def _affected(world: World, final: Mapping[Key, Pod]) -> list[_Budget]:
                 (budget.evicted if len(budgets) == 1 else budget.shared).append(pod)
                 replaced = controller_of(pod.metadata) is not None and key in final and is_available(final[key])
                 budget.lost += is_available(pod) and not (replaced or rolled_out)
-    return [budget for budgets in index.values() for budget in budgets if budget.evicted or budget.shared]
+    return [budget for budget in found.values() if budget.evicted or budget.shared]
 
 
 def _blocked(budget: _Budget, workloads: Mapping[WorkloadKey, Workload]) -> tuple[int, str]:
@@ -96,7 +106,7 @@ def _blocked(budget: _Budget, workloads: Mapping[WorkloadKey, Workload]) -> tupl
     if budget.shared:
         return len(budget.shared), f"{budget.shared[0].metadata.name} has more than one budget"
     healthy = sum(map(is_available, budget.pods))
-    required = _required(budget, healthy, workloads)
+    required = required_pods(budget.source, budget.pods, workloads)
     allowed = 0 if required is None else healthy - required
     if allowed > 0:
         reason = f"it allows {allowed} to be unavailable, and {budget.lost} would have no running replacement"
@@ -104,19 +114,24 @@ def _blocked(budget: _Budget, workloads: Mapping[WorkloadKey, Workload]) -> tupl
     evicts_unready = budget.source.spec.unhealthy_pod_eviction_policy == "AlwaysAllow" or (required and allowed == 0)
     count = sum(is_available(pod) or not evicts_unready for pod in budget.evicted)
     if required is None:
-        return count, "maxUnavailable and percentages need pods of a scalable controller"
+        return count, NOT_SCALABLE
     return count, f"it requires {required} available and has {healthy}"
 
 
-def _required(budget: _Budget, healthy: int, workloads: Mapping[WorkloadKey, Workload]) -> int | None:
-    """Return how many pods must stay available, or None if the disruption controller cannot compute it."""
-    spec = budget.source.spec
+def required_pods(
+    budget: PodDisruptionBudget, pods: list[Pod], workloads: Mapping[WorkloadKey, Workload]
+) -> int | None:
+    """Return how many of a budget's pods must stay available, or None if the disruption controller cannot compute it.
+
+    Raises ValueError for an invalid limit.
+    """
+    spec = budget.spec
     limit = spec.min_available if spec.max_unavailable is None else spec.max_unavailable
     if limit is None:  # Older snapshots have only the status.
-        return healthy - budget.source.status.disruptions_allowed
+        return sum(map(is_available, pods)) - budget.status.disruptions_allowed
     if isinstance(spec.min_available, int):
         return scaled(limit, 0)
-    expected = _expected(budget.pods, workloads)
+    expected = _expected(pods, workloads)
     amount = scaled(limit, expected)
     if not expected:
         return None

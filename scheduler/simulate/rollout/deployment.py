@@ -5,6 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from scheduler.api.owners import controller_of
+from scheduler.simulate.admission.create import try_create
+from scheduler.simulate.controllers.removal import Owners
 from scheduler.simulate.rollout.base import Rollout
 
 if TYPE_CHECKING:
@@ -41,6 +43,13 @@ class DeploymentRollout(Rollout):
     def pod_removed(self, pod: Pod) -> None:  # noqa: ARG002
         """Count the removal, since it changes the rank of other pods."""
         self._removed_since_ranking += 1
+
+    def replace(self, pod: Pod) -> None:
+        """Recreate an evicted pod in its own ReplicaSet."""
+        if (successor := Owners(self._world).successor(pod)) is not None:
+            pods = self.old if self._is_outdated(pod) else self.new
+            self._track(try_create(self._world, successor, strict=False), pods)
+            self._order = []
 
     def _apply_replicas(self) -> bool:
         """Apply a changed replica count once. A sole old ReplicaSet is scaled before the new one gets pods."""

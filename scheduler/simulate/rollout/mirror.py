@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from typing import TYPE_CHECKING, Any, Final
 
 from scheduler.api.objects import PersistentVolume, PersistentVolumeClaim, Pod, ResourceClaim
@@ -10,7 +11,7 @@ from scheduler.client.memory import MemoryCluster
 from scheduler.simulate.world import key_of
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterable
 
     from scheduler.simulate.world import Key, World
 
@@ -18,13 +19,32 @@ _SCHEDULER_WRITES: Final = (Pod, PersistentVolumeClaim, PersistentVolume, Resour
 
 
 class JournaledCluster(MemoryCluster):
-    """An in-memory cluster that records which pods, claims and volumes changed, once `journal` is set."""
+    """An in-memory cluster that records which pods, claims and volumes changed, once `journal` is set.
+
+    - `changes` counts the pods that were created, bound or deleted, and `deletions` only the last.
+    - `preassigned` has the UIDs of the pods that were created with a node.
+    - `removed` has the pods that schedulers have deleted, by UID, until someone takes them.
+    """
 
     journal: dict[tuple[Any, Key], None] | None = None
 
+    def __init__(self, objects: Iterable[Any] = (), *, now: Callable[[], float] = time.time) -> None:
+        self.changes = self.deletions = 0
+        self.preassigned: set[str] = set()
+        self.removed: dict[str, Pod] = {}
+        super().__init__(objects, now=now)
+
     def _deliver(self, path: str, old: Any, new: Any) -> None:
-        if self.journal is not None and isinstance(new or old, _SCHEDULER_WRITES):
-            self.journal[type(new or old), key_of(new or old)] = None
+        item = new or old
+        if self.journal is not None and isinstance(item, _SCHEDULER_WRITES):
+            self.journal[type(item), (item.metadata.namespace, item.metadata.name)] = None
+            if isinstance(item, Pod):
+                self.changes += old is None or new is None or old.spec.node_name != new.spec.node_name
+                if old is None and new.spec.node_name:
+                    self.preassigned.add(new.metadata.uid)
+                elif new is None:
+                    self.deletions += 1
+                    self.removed[old.metadata.uid] = old
         super()._deliver(path, old, new)
 
 
@@ -32,17 +52,19 @@ class Mirror:
     """Writes each change of the world to the cluster at once, and the cluster's changes to the world on `pull`."""
 
     def __init__(self, world: World, cluster: JournaledCluster, adopted: Callable[[Any], Any]) -> None:
-        self._world, self._cluster, self._adopted = world, cluster, adopted
+        self.world = world
+        self._cluster, self._adopted = cluster, adopted
         self._pulling = False
-        cluster.journal = {}
+        cluster.journal = cluster.journal or {}
         world.index(lambda _world: self)
 
     def changed(self, old: Any, new: Any) -> None:
         """Apply a change of the world to the cluster."""
         if self._pulling:
             return
-        if old is not None and (new is None or new.metadata.uid != old.metadata.uid):
-            self._cluster.delete(resource_for(type(old)), *key_of(old))
+        is_gone = old is not None and (new is None or new.metadata.uid != old.metadata.uid)
+        if is_gone and (deleted := self._cluster.delete(resource_for(type(old)), *key_of(old))) is not None:
+            self._cluster.removed.pop(deleted.metadata.uid, None)
         if new is not None:
             self._cluster.put(self._adopted(new))
 
@@ -52,7 +74,7 @@ class Mirror:
         self._pulling = True
         for kind, key in journal or ():
             if (item := self._cluster.get(resource_for(kind), *key)) is not None:
-                self._world.put(item)
-            elif key in self._world.of(kind):
-                self._world.drop(self._world.of(kind)[key])
+                self.world.put(item)
+            elif key in self.world.of(kind):
+                self.world.drop(self.world.of(kind)[key])
         self._pulling = False

@@ -1,4 +1,4 @@
-"""Holds back each new pod of an OrderedReady StatefulSet until its predecessor is bound."""
+"""Holds back each new pod of an OrderedReady StatefulSet until its predecessor has started."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from scheduler.client.kinds import PODS
 from scheduler.simulate.findings import Finding, FindingKind
+from scheduler.simulate.rollout.availability import is_available
 from scheduler.simulate.world import key_of
 
 if TYPE_CHECKING:
@@ -28,15 +29,15 @@ class HeldPods:
         return len(self._successors)
 
     def hold(self, pod: Pod) -> bool:
-        """Keep the pod if it waits for a pending one, and return whether it does."""
+        """Keep the pod if it waits for an unavailable one, and return whether it does."""
         key = self._world.waits_for.get(key_of(pod))
-        if key is None or key not in self._world.pods or self._world.pods[key].spec.node_name:
+        if key is None or key not in self._world.pods or is_available(self._world.pods[key]):
             return False
         self._successors.setdefault(key, []).append(pod)
         return True
 
     def pod_changed(self, _old: Pod | None, new: Pod | None) -> None:
-        """Create the successors of a bound pod. This is an informer handler."""
+        """Create the successors of a pod that has started."""
         if new is not None and new.spec.node_name:
             for pod in self._successors.pop(key_of(new), ()):
                 self._cluster.put(pod)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import copy
 from typing import TYPE_CHECKING, Any, Final
 
 from scheduler.simulate.admission.resource_claims import retry_claims
@@ -18,11 +17,12 @@ from scheduler.simulate.world import key_of
 if TYPE_CHECKING:
     from collections.abc import Callable, Container, Mapping
 
+    from scheduler.api.objects import Pod
     from scheduler.simulate.decisions import Decisions
     from scheduler.simulate.rollout.base import Rollout
     from scheduler.simulate.rollout.mirror import JournaledCluster
-    from scheduler.simulate.workloads import Workload
-    from scheduler.simulate.world import World
+    from scheduler.simulate.workloads import Workload, WorkloadKey
+    from scheduler.simulate.world import Key, World
 
 _KINDS: Final[Mapping[str, Callable[[World, Workload], Rollout]]] = {
     DEPLOYMENT: DeploymentRollout,
@@ -32,7 +32,7 @@ _KINDS: Final[Mapping[str, Callable[[World, Workload], Rollout]]] = {
 
 
 class RolloutRunner:
-    """Runs rollouts on a copy of the world, so that both sides of a comparison can start from the original."""
+    """Runs rollouts on the world of `mirror`, or else on a copy of `world`, which stays unchanged."""
 
     def __init__(
         self,
@@ -41,21 +41,24 @@ class RolloutRunner:
         decisions: Decisions,
         profiles: Container[str],
         adopted: Callable[[Any], Any],
+        *,
+        mirror: Mirror | None = None,
     ) -> None:
-        immutable = {id(item): item for item in (*world.objects(), *world.workloads)}
-        self.world = copy.deepcopy(world, immutable)
+        self._mirror = mirror or Mirror(world.copy(), cluster, adopted)
+        self.world = self._mirror.world
+        self.blocked: Callable[[Key], str] = lambda _key: ""
+        """Returns why a pod that has a node cannot start, if that is known."""
         self._known_findings = set(world.findings)
-        self._mirror = Mirror(self.world, cluster, adopted)
         self._decisions = decisions
-        self._rollouts: list[Rollout] = []
+        self._rollouts: dict[WorkloadKey, Rollout] = {}
         for workload in world.rollouts.values():
             name = adopted(workload.template).spec.scheduler_name
             if name in profiles:
-                self._rollouts.append(_KINDS[workload.kind](self.world, workload))
+                self._rollouts[workload.key] = _KINDS[workload.kind](self.world, workload)
             else:
-                message = f"its rollout needs the scheduler {name}, which is not a kube-scheduler profile here"
-                self.world.findings.append(Finding(FindingKind.NOT_SIMULATED, workload.title, message))
-        self._active = self._rollouts
+                message = f"its rollout needs the scheduler {name}, for which there is no profile"
+                self.world.findings.append(Finding(FindingKind.NOT_SIMULATED, workload.title, message, hides_pods=True))
+        self._active = list(self._rollouts.values())
 
     def step(self) -> bool:
         """Advance the rollouts by one step. Return False if none can advance.
@@ -63,13 +66,24 @@ class RolloutRunner:
         Idle rollouts are checked again only when the others stop, which may have freed room or preempted pods.
         """
         self._mirror.pull()
-        self._active = [*filter(self._advance, self._active)] or [*filter(self._advance, self._rollouts)]
+        self._active = [*filter(self._advance, self._active)] or [*filter(self._advance, self._rollouts.values())]
         return retry_claims(self.world) or bool(self._active)
 
     def findings(self) -> list[Finding]:
         """Return the outcome of each rollout, and the findings that admission added during the rollouts."""
         found = (finding for finding in self.world.findings if finding not in self._known_findings)
-        return [*found, *map(self._outcome, self._rollouts)]
+        return [*found, *map(self._outcome, self._rollouts.values())]
+
+    def replace(self, key: WorkloadKey, pod: Pod) -> bool:
+        """Have the workload's rollout replace an evicted pod. Return False if it has no rollout."""
+        if key in self._rollouts:
+            self._rollouts[key].replace(pod)
+        return key in self._rollouts
+
+    def abandon(self, key: WorkloadKey) -> None:
+        """Stop the workload's rollout, if it has one."""
+        rollout = self._rollouts.pop(key, None)
+        self._active = [each for each in self._active if each is not rollout]
 
     def _advance(self, rollout: Rollout) -> bool:
         changed = rollout.step()
@@ -96,6 +110,8 @@ class RolloutRunner:
             return FindingKind.NOT_SIMULATED, f"{name} has a scheduling gate"
         if (failure := creation_failure(pod)) is not None:
             return FindingKind.STUCK_ROLLOUT, f"{name} gets no claim from {failure.reason}: {failure.message}"
-        if pod.spec.node_name or decision is None:
+        if reason := self.blocked(key_of(pod)):
+            return FindingKind.STUCK_ROLLOUT, f"{name} cannot start: {reason}"
+        if pod.spec.node_name:
             return FindingKind.STUCK_ROLLOUT, f"{name} is not ready"
-        return FindingKind.STUCK_ROLLOUT, f"{name} is pending: {decision.message}"
+        return FindingKind.STUCK_ROLLOUT, f"{name} is pending" + (f": {decision.message}" if decision else "")

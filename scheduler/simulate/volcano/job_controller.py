@@ -21,7 +21,7 @@ from scheduler.simulate.world import key_of
 from scheduler.volcano.kinds import JOBS, POD_GROUPS, QUEUES
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Callable, Iterator
 
     from scheduler.client.memory import MemoryCluster
     from scheduler.simulate.findings import Finding
@@ -82,24 +82,32 @@ class JobController:
                     world.index(AdmissionPlugins).admit_pod(pods[0])
                 self._missing.append(_Missing(job, task, group, pods, rejection))
 
-    def release(self, cluster: MemoryCluster, *, before_enqueue: bool = False) -> list[Pod]:
-        """Return the pods to create now. `before_enqueue` ignores the phase of their group."""
+    def release(
+        self, cluster: MemoryCluster, *, before_enqueue: bool = False, world: Callable[[], World] | None = None
+    ) -> list[Pod]:
+        """Return the pods to create now. `before_enqueue` ignores the phase of their group.
+
+        `world` returns the cluster's current view for admission. By default, one is built from the cluster.
+        """
         tasks, self._missing = self._missing, []
         released: list[Pod] = []
         for missing in tasks:
             if _obstacle(cluster, missing, before_enqueue=before_enqueue):
                 self._missing.append(missing)
             else:
-                released += self._create(cluster, missing)
+                released += self._create(world() if world else self._world_of(cluster), missing)
         return released
 
-    def _create(self, cluster: MemoryCluster, missing: _Missing) -> Iterator[Pod]:
-        """Yield the pods that pass admission, and keep the others with their rejection."""
+    def _world_of(self, cluster: MemoryCluster) -> World:
         if self._world is None:
             self._world = ClusterWorld(cluster, "volcano")
             self._world.findings = self.findings
+        return self._world
+
+    def _create(self, world: World, missing: _Missing) -> Iterator[Pod]:
+        """Yield the pods that pass admission, and keep the others with their rejection."""
         for pod in missing.pods:
-            result = try_create(self._world, with_identity(pod, self._created), strict=False)
+            result = try_create(world, with_identity(pod, self._created), strict=False)
             if isinstance(result, Rejection):
                 self._missing.append(missing._replace(pods=[pod], rejection=result.message))
             else:

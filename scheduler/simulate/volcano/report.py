@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from scheduler.api.volcano import COMPLETED, PENDING, PodGroup
 from scheduler.explain.record import DecisionRecord
-from scheduler.simulate.decisions import ERROR, GATED, SCHEDULED, UNSCHEDULABLE, PodDecision
+from scheduler.simulate.decisions import ERROR, GATED, NOT_CREATED, SCHEDULED, UNSCHEDULABLE, PodDecision
 from scheduler.simulate.group_report import GroupOutcome
 from scheduler.volcano.model.task import TaskStatus, job_key
 
@@ -17,7 +17,6 @@ if TYPE_CHECKING:
     from scheduler.api.objects import Pod
     from scheduler.volcano.model.result import JobResult, SessionResult, WaitingTask
 
-NOT_CREATED: Final = "NotCreated"
 PIPELINED: Final = "Pipelined"
 _PLACED: Final = (TaskStatus.BOUND, TaskStatus.RUNNING, TaskStatus.SUCCEEDED)
 

@@ -15,7 +15,8 @@ from scheduler.assembly.build import assemble
 from scheduler.assembly.errors import ManifestError
 from scheduler.client.kinds import PODS, resource_for_kind
 from scheduler.simulate.admission import admitted
-from scheduler.simulate.decisions import EVICTED
+from scheduler.simulate.decisions import EVICTED, LOST
+from scheduler.simulate.findings import Finding, FindingKind
 from scheduler.simulate.group_report import EvictedPod, GroupReport
 from scheduler.simulate.simulation import Simulation
 from scheduler.simulate.volcano import report
@@ -37,12 +38,13 @@ from scheduler.volcano.runner import VolcanoRunner
 
 if TYPE_CHECKING:
     from collections import Counter
-    from collections.abc import Callable, Iterable, Iterator, Sequence
+    from collections.abc import Iterable, Iterator
 
     from scheduler.config.types import KubeSchedulerConfiguration
     from scheduler.config.volcano.types import VolcanoConf
     from scheduler.cycle.scheduler import Scheduler
     from scheduler.simulate.decisions import PodDecision
+    from scheduler.simulate.loop.runner import Step
     from scheduler.simulate.workloads import Workload
     from scheduler.simulate.world import Key
 
@@ -53,7 +55,7 @@ _MAX_IDLE_SESSIONS: Final = 10
 class VolcanoSimulation(Simulation):
     """A simulation in which pods of the scheduler `name` follow `conf`. `options` are those of `Simulation`.
 
-    Bound members start at once. Evicted pods vanish at once and are not recreated, so the simulation always ends.
+    Evicted pods vanish at once. Each session is one turn of the simulation loop.
     """
 
     runner: VolcanoRunner
@@ -70,7 +72,10 @@ class VolcanoSimulation(Simulation):
     ) -> None:
         self._conf, self._name = conf, name
         self._created = format_time(time.time())
-        world = World(admitted(objects), workloads)
+        given: World | None = options.get("world")
+        world = World((), workloads) if given is None else given.copy()
+        for item in admitted(objects):
+            world.put(item)
         self._identify(world, world.pods.values())
         open_queues(world)
         self.jobs = JobController(world, name, self._created)
@@ -78,11 +83,13 @@ class VolcanoSimulation(Simulation):
         apply_namespace_queues(world)
         for kind in (QUEUES, POD_GROUPS):
             self._identify(world, objects_of(world, kind).values())
-        self._members: list[Key] = [key for key, pod in world.pods.items() if self._is_ours(pod)]
+        self._members: dict[Key, None] = {key: None for key, pod in world.pods.items() if self._is_ours(pod)}
+        self._idle_sessions, self._changes_seen = 0, -1
         self._evictions: dict[str, EvictedPod] = {}
         self._last = SessionResult()
         self._top_scores: dict[str, dict[str, dict[str, float]]] = {}
-        super().__init__(world.objects(), config, **options)
+        self._job_findings_from = len(given.findings) if given is not None else 0
+        super().__init__(world.objects(), config, **(options | {"world": None if given is None else world}))
 
     @property
     def foreign(self) -> Counter[str]:
@@ -95,10 +102,21 @@ class VolcanoSimulation(Simulation):
         """Keep the pods of the Volcano profile out of the ordinary profile that takes all others."""
         return item if isinstance(item, Pod) and item.spec.scheduler_name == self._name else super().adopted(item)
 
-    async def run(self, progress: Callable[[int, int], None] = lambda _done, _all: None) -> Sequence[PodDecision]:
-        """Return the decisions of the ordinary profiles, then those of the Volcano profile, and set `volcano`."""
-        ordinary = await super().run(progress)
-        self.findings += self.jobs.findings
+    @property
+    def _scheduler_names(self) -> set[str]:
+        return {*super()._scheduler_names, self._name}
+
+    def _group_steps(self) -> list[Step]:
+        return [self._run_controllers, self._run_session]
+
+    def _pod_count(self) -> int:
+        return super()._pod_count() + sum(1 for _ in self.jobs.uncreated(self.cluster))
+
+    def _finish_groups(self) -> list[PodDecision]:
+        self.findings += self.jobs.findings[self._job_findings_from :]
+        if self._idle_sessions >= _MAX_IDLE_SESSIONS and self.runner.retries.next_due == math.inf:
+            message = f"the phases of its PodGroups still changed after the limit of {_MAX_IDLE_SESSIONS} idle sessions"
+            self.findings.append(Finding(FindingKind.UNSETTLED, f"schedulerName {self._name}", message))
         uncreated = list(self.jobs.uncreated(self.cluster))
         pods = [pod for pod in self.cluster.list(PODS) if not (is_terminal(pod) or is_terminating(pod))]
         self.volcano = GroupReport(
@@ -107,7 +125,7 @@ class VolcanoSimulation(Simulation):
             evictions=tuple(self._evictions.values()),
             scores=self._top_scores,
         )
-        return [*ordinary, *self._member_decisions(), *report.uncreated_decisions(uncreated, self._last)]
+        return [*self._member_decisions(), *report.uncreated_decisions(uncreated, self._last)]
 
     def _assemble(self, config: KubeSchedulerConfiguration, **options: Any) -> Scheduler:
         scheduler = assemble(config, volcano=self._conf, volcano_name=self._name, volcano_clock=self._clock, **options)
@@ -125,31 +143,25 @@ class VolcanoSimulation(Simulation):
         unplaced = not (pod.spec.node_name or is_terminal(pod) or is_terminating(pod))
         return unplaced and pod.spec.scheduler_name == self._name
 
-    async def _schedule(self, progress: Callable[[int, int], None]) -> None:
-        await super()._schedule(progress)
-        while await self._run_sessions():
-            await super()._schedule(progress)
-
-    async def _run_sessions(self) -> bool:
-        """Run sessions until one changes nothing. Return whether any pod was created, started or evicted."""
-        any_change, idle = self._update_pods(), 0
-        while idle < _MAX_IDLE_SESSIONS:
-            self._last = await self.runner.step()
-            await self.scheduler.settle()
-            if self._last.errors:
-                raise ManifestError(f"a Volcano session failed: {self._last.errors[0]}")
-            self._top_scores |= {key: bind.top for key, bind in self._last.binds.items() if bind.top}
-            phases_changed = self._write_status()
-            retrying = self.runner.retries.next_due < math.inf
-            if retrying:
-                self._clock.time = max(self._clock.time, self.runner.retries.next_due) + self._longest_backoff
-            if self._record_evictions() | self._update_pods():
-                any_change, idle = True, 0
-            elif phases_changed or retrying:
-                idle += 1
-            else:
-                break
-        return any_change
+    async def _run_session(self) -> bool:
+        """Run a session, and return whether it changed a pod or a phase, or has a failed bind to retry."""
+        if self._changes_seen != self.cluster.changes:
+            self._idle_sessions = 0
+        elif self._idle_sessions >= _MAX_IDLE_SESSIONS:
+            return False
+        self._changes_seen = self.cluster.changes
+        self._last = await self.runner.step()
+        await self.scheduler.settle()
+        if self._last.errors:
+            raise ManifestError(f"a Volcano session failed: {self._last.errors[0]}")
+        self._top_scores |= {key: bind.top for key, bind in self._last.binds.items() if bind.top}
+        self._record_evictions()
+        unfinished = self._write_status()
+        if self.runner.retries.next_due < math.inf:
+            self._clock.time = max(self._clock.time, self.runner.retries.next_due) + self._longest_backoff
+            unfinished = True
+        self._idle_sessions += unfinished
+        return unfinished or self._changes_seen != self.cluster.changes
 
     def _write_status(self) -> bool:
         """Store the phases and nominations, which the next session reads. Return whether a phase changed."""
@@ -165,32 +177,45 @@ class VolcanoSimulation(Simulation):
                     self.cluster.patch_pod_status(meta.namespace, task.pod.name, task.pod.uid, nominated_node_name=node)
         return changed
 
-    def _record_evictions(self) -> bool:
-        before = len(self._evictions)
+    def _record_evictions(self) -> None:
         for key, victim in self._last.evictions.items():
             if self.cluster.get(PODS, victim.pod.namespace, victim.pod.name) is None:
                 self._evictions[key] = EvictedPod(key, victim.pod.node_name, victim.job, victim.reason)
-        return len(self._evictions) > before
 
-    def _update_pods(self) -> bool:
-        """Start bound members and create the pods of Jobs. Return whether there were any."""
-        bound = [pod for pod in self.cluster.list(PODS) if pod.spec.node_name and pod.status.phase in ("", "Pending")]
-        starting = list(filter(job_key, bound))
+    def _run_controllers(self) -> bool:
+        """Group new pods, mark started members as running, and create the pods of Jobs. Return whether pods changed."""
+        pods = self.cluster.list(PODS)
+        ours = list(filter(self._is_ours, pods))
+        self._members |= dict.fromkeys(map(key_of, ours))
+        if self._has_controllers and not all(map(job_key, ours)):
+            self._group_new_pods(self._view.world())
+        bound = (pod for pod in pods if pod.spec.node_name and pod.status.phase in ("", "Pending"))
+        starting = [pod for pod in bound if job_key(pod) and key_of(pod) not in self._kubelets.blocked]
         for pod in starting:
             self.cluster.put(replace(pod, status=replace(pod.status, phase="Running")))
         return self.create_job_pods() or bool(starting)
 
+    def _group_new_pods(self, world: World) -> None:
+        known = set(objects_of(world, POD_GROUPS))
+        group_bare_pods(world, self._name)
+        apply_namespace_queues(world)
+        self._identify(world, [group for key, group in objects_of(world, POD_GROUPS).items() if key not in known])
+
     def create_job_pods(self, *, before_enqueue: bool = False) -> bool:
         """Create the pods that the Job controller releases. Return whether there were any."""
-        created = self.jobs.release(self.cluster, before_enqueue=before_enqueue)
+        world = self._view.world if self._has_controllers else None
+        created = self.jobs.release(self.cluster, before_enqueue=before_enqueue, world=world)
         for pod in created:
             self.cluster.put(self.adopted(pod))
-        self._members += map(key_of, filter(self._is_ours, created))
+        self._members |= dict.fromkeys(map(key_of, filter(self._is_ours, created)))
         return bool(created)
 
     def _member_decisions(self) -> Iterator[PodDecision]:
-        pods = {"/".join(key): self.cluster.get(PODS, *key) for key in self._members}
+        pods = {key: self.cluster.get(PODS, *key) for key in self._members}
         yield from report.pod_decisions(filter(None, pods.values()), self._last, self.runner.retries.reason)
-        for key, pod in pods.items():
-            if pod is None:
-                yield report.decision(key, EVICTED, "placed and then evicted")
+        removed = self._view.latest.removed
+        for key in (key for key, pod in pods.items() if pod is None):
+            if not self._has_controllers:
+                yield report.decision("/".join(key), EVICTED, "placed and then evicted")
+            elif key in removed and removed[key].lost:
+                yield report.decision("/".join(key), LOST, str(removed[key]))

@@ -9,16 +9,19 @@ import msgspec
 from msgspec.structs import replace
 
 from scheduler.api.objects import CSINode, Node, NodeStatus, Pod, Taint, VolumeAttachment
+from scheduler.api.owners import controller_of
 from scheduler.api.pinning import pin_of, pinned_to
 from scheduler.api.topology_labels import HOSTNAME_LABEL
 from scheduler.simulate.admission.create import create, try_create
 from scheduler.simulate.controllers.daemon_set import DaemonSetController, target_node
 from scheduler.simulate.controllers.ownership import Ownership
 from scheduler.simulate.controllers.reconcile import reconcile
+from scheduler.simulate.controllers.removal import drained_from
 from scheduler.simulate.controllers.templates import pending_again
 from scheduler.simulate.devices.claims import uses_claims
 from scheduler.simulate.devices.nodes import add_node_devices, remove_node_devices
 from scheduler.simulate.limits import MAX_ADDED_NODES, MAX_CREATED_PODS, over_limit
+from scheduler.simulate.rollout.budgets import BudgetIndex
 from scheduler.simulate.storage.ephemeral import delete_pod
 from scheduler.simulate.storage.nodes import add_node_storage
 from scheduler.simulate.whatif.pods import belongs_to_node, pods_by_node, take_off
@@ -98,27 +101,43 @@ class Uncordon(msgspec.Struct, frozen=True):
 
 
 class Drain(msgspec.Struct, frozen=True):
-    """Cordons nodes and evicts their pods, except DaemonSet and static pods."""
+    """Cordons nodes and evicts their pods, except DaemonSet and static pods.
+
+    With `realistic`, pods without a controller are lost, and those that a disruption budget selects are left in
+    `world.draining` for the simulation to evict. Otherwise every pod becomes pending at once.
+    """
 
     nodes: str
+    realistic: bool = False
 
     def apply(self, world: World) -> str:
-        """Drain the matching nodes. The evicted pods become pending again."""
+        """Drain the matching nodes."""
         found = find_nodes(world, self.nodes)
         by_node = pods_by_node(world)
         evicted = [p for node in found for p in by_node.get(node.metadata.name, ()) if not belongs_to_node(p)]
         for node in found:
             world.put(_cordoned(node))
-        count = take_off(world, evicted)
-        world.evicted += evicted
+            world.drained.add(node.metadata.name)
+        if self.realistic:
+            protected = {key_of(pod): pod for pod in filter(BudgetIndex(world).protects, evicted)}
+            count = take_off(world, [pod for pod in evicted if key_of(pod) not in protected], drained_from)
+            count += sum(controller_of(pod.metadata) is not None for pod in protected.values())
+            world.draining |= protected
+        else:
+            count = take_off(world, evicted)
+            world.evicted += evicted
         reconcile(world)
         return f"drained {_describe(found)}: {count} pod{_plural(count)} to reschedule"
 
 
 class WithoutNode(msgspec.Struct, frozen=True):
-    """Removes nodes with their DaemonSet and static pods. Their other pods become pending again."""
+    """Removes nodes with their DaemonSet and static pods. Their other pods become pending again.
+
+    With `realistic`, pods without a controller are lost instead.
+    """
 
     nodes: str
+    realistic: bool = False
 
     def apply(self, world: World) -> str:
         """Remove the matching nodes with their CSINodes, VolumeAttachments and ResourceSlices."""
@@ -131,7 +150,9 @@ class WithoutNode(msgspec.Struct, frozen=True):
         order = {key: position for position, key in enumerate(world.pods)}
         displaced = [pod for pod in pods if not belongs_to_node(pod)]
         displaced.sort(key=lambda pod: order[pod.metadata.namespace or "default", pod.metadata.name])
-        count = take_off(world, displaced)
+        count = take_off(
+            world, displaced, lambda pod: f"its node {pod.spec.node_name} is gone" if self.realistic else ""
+        )
         for node in found:
             world.drop(node)
             if (csi := world.of(CSINode).get(("", node.metadata.name))) is not None:

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from scheduler.api.conditions import is_terminal, is_terminating
+from scheduler.api.conditions import is_terminal
 from scheduler.api.objects import (
     ObjectMeta,
     PersistentVolumeClaim,
@@ -16,18 +16,18 @@ from scheduler.api.objects import (
 from scheduler.api.owners import controller_of
 from scheduler.api.volumes import PersistentVolumeClaimTemplate, Volume
 from scheduler.simulate.admission.create import create, try_create
+from scheduler.simulate.admission.errors import Rejection
 from scheduler.simulate.admission.resource_claims import with_generated_claims
-from scheduler.simulate.controllers.ownership import Ownership
 from scheduler.simulate.controllers.ranking import DELETION_COST
-from scheduler.simulate.controllers.reconcile import controller_for
+from scheduler.simulate.controllers.removal import MIRROR, Owners
 from scheduler.simulate.controllers.templates import pending_again, renamed
+from scheduler.simulate.finding_log import never_created
 from scheduler.simulate.storage.ephemeral import delete_pod, missing_claims
+from scheduler.simulate.world import key_of
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Callable, Iterable
 
-    from scheduler.simulate.controllers.base import Controller
-    from scheduler.simulate.workloads import WorkloadKey
     from scheduler.simulate.world import World
 
 __all__ = [
@@ -40,9 +40,6 @@ __all__ = [
     "pods_by_node",
     "take_off",
 ]
-
-MIRROR: Final = "kubernetes.io/config.mirror"
-"""The annotation of a mirror pod, which represents a kubelet's static pod."""
 
 
 def belongs_to_node(pod: Pod) -> bool:
@@ -60,25 +57,24 @@ def pods_by_node(world: World) -> dict[str, list[Pod]]:
     return found
 
 
-def take_off(world: World, pods: Iterable[Pod]) -> int:
-    """Replace pods with pending ones of the same names, and return how many. Terminating pods are only deleted."""
-    ownership = world.index(Ownership)
-    controllers: dict[WorkloadKey, Controller] = {}
-    replacements = []
+def take_off(world: World, pods: Iterable[Pod], cause: Callable[[Pod], str] = lambda _pod: "") -> int:
+    """Replace pods with new ones of the same names, and return how many. Terminating pods are only deleted.
+
+    `cause` says why a pod is removed; see `Owners.successor`.
+    """
+    owners, replacements = Owners(world), []
     for pod in list(pods):
-        workload = ownership.workload_of(pod)
-        if workload is not None and workload.key not in controllers:
-            controllers[workload.key] = controller_for(world, workload)
         delete_pod(world, pod)
-        if is_terminating(pod):
-            continue
-        if workload is None:
-            replacements.append(renamed(pod, pod.metadata.name, world.uid()))
-        elif controllers[workload.key].replaces_pods:
-            replacements.append(controllers[workload.key].replacement(pod))
+        if world.draining.pop(key_of(pod), None) is not None:  # An earlier drain had to evict it first.
+            world.evicted.append(pod)
+        if (successor := owners.successor(pod, cause(pod))) is not None:
+            replacements.append(successor)
     for pod in replacements:
-        # A workload's controller retries a rejected pod and reports it.
-        (try_create if ownership.workload_of(pod) else create)(world, pod, strict=False)
+        if isinstance(result := try_create(world, pod, strict=False), Rejection):
+            if key_of(pod) in world.removed:
+                world.removed[key_of(pod)] = replace(world.removed[key_of(pod)], obstacle=result.message)
+            if owners.workload_of(pod) is None:  # Otherwise its controller retries, and reports it.
+                never_created(world, pod, owners.title_of(pod) if controller_of(pod.metadata) else "", result.message)
     return len(replacements)
 
 

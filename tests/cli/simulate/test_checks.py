@@ -143,10 +143,10 @@ def test_a_missing_runtime_class_fails_only_if_the_classes_are_known(run: Run) -
     assert 'RuntimeClass "kata" not found' in run.err
 
 
-def test_a_template_with_a_node_name_is_not_simulated(run: Run) -> None:
+def test_a_template_with_a_node_name_is_checked_by_the_kubelet(run: Run) -> None:
     run.write("app", HUGE.replace("{containers", "{nodeName: n1, containers"))
-    assert run("-f", "cluster", "-f", "app", "--fail-on", "not-simulated") == 1
-    assert "bypass the scheduler" in run.err
+    assert run("-f", "cluster", "-f", "app", "--fail-on", "pending") == 1
+    assert "the kubelet of n1 rejects it: OutOfcpu" in run.err
 
 
 @pytest.mark.parametrize("selector", ["", "nodeSelector: {no-such: label}, "])

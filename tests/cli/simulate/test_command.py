@@ -394,8 +394,8 @@ class TestFailOn:
             "spec: {priority: 9, containers: [{name: c, resources: {requests: {cpu: 4}}}]}}"
         )
         path = run.write("c.yaml", f"{small_cluster(nodes=1)}\n---\n{urgent}")
-        assert run("-f", path, "--fail-on", "pending") == 0
-        assert run("-f", path, "--fail-on", "pending", "--fail-on", "preemption") == 1
+        assert run("-f", path, "--fail-on", "not-simulated") == 0
+        assert run("-f", path, "--fail-on", "preemption") == 1
 
 
 class TestExpect:

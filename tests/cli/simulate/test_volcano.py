@@ -88,8 +88,9 @@ def test_comparison_with_a_change(run: Run) -> None:
     assert [result[side]["volcano"]["groups"][-1]["phase"] for side in "ab"] == ["Inqueue", "Running"]
 
 
-def test_drained_members_are_rescheduled_beside_a_configured_profile(run: Run) -> None:
-    found = run.decisions(*BASE, "--add-nodes", "1=node-1", "--drain", "node-2", "--config", run.write("c", CONFIG))
+def test_members_are_rescheduled_beside_a_configured_profile(run: Run) -> None:
+    changes = ("--add-nodes", "1=node-1", "--cordon", "node-2", "--reschedule", "default/render-frame-2")
+    found = run.decisions(*BASE, *changes, "--config", run.write("c", CONFIG))
     assert (found[0]["pod"], found[0]["node"], run.err) == ("default/render-frame-2", "node-1-new-1", "")
 
 

@@ -36,7 +36,9 @@ def test_a_selector_on_capacity_decides_and_no_device_is_given_twice() -> None:
 @pytest.mark.parametrize(("flags", "node"), [("--drain a", "b"), ("--without-node a", "b"), ("--reschedule", None)])
 def test_a_displaced_pod_gets_a_new_claim(flags: str, node: str | None) -> None:
     other = gpu_node("b") if node else []
-    assert Result([*BASE, *gpu_node("a"), *other, *running("p", "a")], flags).nodes == {"p": node or "a"}
+    member, held = running("p", "a")
+    member["metadata"]["ownerReferences"] = [{"kind": "ReplicaSet", "name": "web", "controller": True}]
+    assert Result([*BASE, *gpu_node("a"), *other, member, held], flags).nodes == {"p": node or "a"}
 
 
 @pytest.mark.parametrize(("moved", "node"), [("default/x", None), ("default/*", "b")])

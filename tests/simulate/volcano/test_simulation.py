@@ -44,7 +44,7 @@ def test_a_pod_can_be_placed_and_then_preempted(tmp_path: Path) -> None:
     conf.write_text('{actions: "enqueue, allocate, preempt", tiers: [{plugins: [{name: priority}]}]}')
     high = manifest("scheduling.k8s.io/v1", "PriorityClass", "high", value=9)
     result = simulated(high, pod("low", cpu=4), job(task(), priorityClassName="high"), volcano_conf=conf)
-    assert statuses(result) == {"low": "Evicted", "j-t-0": "Scheduled"}
+    assert statuses(result) == {"low": "Lost", "j-t-0": "Scheduled"}
     assert result.volcano is not None
     assert [(each.pod, each.node, each.action) for each in result.volcano.evictions] == [
         ("default/low", "n", "preempt")
