@@ -15,7 +15,13 @@ MAX_ROLES: Final = 50_000
 MAX_ADDED_NODES: Final = 20_000
 """The maximum number of nodes that all changes add together."""
 MAX_UNPACKED_BYTES: Final = 1 << 30
-"""The maximum size of an unpacked snapshot."""
+"""The maximum size of an unpacked snapshot, or of the manifests in an archive."""
+MAX_UNPACKED_VALUES: Final = 40_000_000
+"""The maximum number of JSON values in them, counted by commas."""
+MAX_ARCHIVE_BYTES: Final = 32 << 30
+"""The maximum size of an unpacked tar archive, including the logs and other files that are skipped."""
+MAX_ARCHIVE_FILES: Final = 1_000_000
+"""The maximum number of files in an archive."""
 
 
 def over_limit(count: int, limit: int, what: str) -> str:

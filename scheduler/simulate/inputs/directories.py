@@ -1,7 +1,8 @@
-"""Lists the manifest files of a directory, and reports what is left unread."""
+"""Lists the manifest files of a directory or archive, and reports what is left unread."""
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -10,8 +11,14 @@ from scheduler.simulate.findings import Finding, FindingKind
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
+    from pathlib import PurePath, PurePosixPath
+
+    from scheduler.simulate.inputs.archives import Members
 
 KUSTOMIZATION: Final = "a kustomization is not applied; use `kubectl kustomize DIR | berth simulate -f -`"
+ARCHIVE: Final = "an archive is read only if it is passed with its own -f"
+GZIP: Final = ".gz"
+_ARCHIVE_NAME: Final = re.compile(r"\.(tar(\.(gz|bz2|xz|zst))?|tgz|zip)$")
 _KUSTOMIZATION_FILES: Final = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 _SUFFIXES: Final = (".yaml", ".yml", ".json")
 _MANIFEST_LIKE: Final = frozenset((*_SUFFIXES, ".jsonnet", ".cue", ".tpl", ".tmpl", ".j2", ".zst"))
@@ -38,6 +45,27 @@ def manifest_files(path: str, findings: list[Finding], *, recursive: bool = Fals
     return files
 
 
+def archive_files(source: str, members: Members, findings: list[Finding]) -> list[PurePosixPath]:
+    """Return the files to read from an archive, and append a finding for each omission. Raises ManifestError."""
+    files = []
+    for path in sorted(members):
+        reason = _reason(path, source, is_regular=members[path] is not None)
+        if reason:
+            findings.append(Finding(FindingKind.NOT_SIMULATED, f"{source}: {path}", reason))
+        elif reason is not None:
+            files.append(path)
+    if not files:
+        raise ManifestError(
+            "\n".join([f"{source}: no {', '.join(_SUFFIXES)} files in this archive", *map(str, findings)])
+        )
+    return files
+
+
+def is_manifest(path: PurePath) -> bool:
+    """Return whether a file has the name of a manifest, which may be gzipped. macOS adds "._" files to archives."""
+    return path.name.removesuffix(GZIP).endswith(_SUFFIXES) and not path.name.startswith("._")
+
+
 def _entries(directory: Path, *, recursive: bool) -> Iterator[tuple[Path, str]]:
     """Yield each relevant entry with the reason why it is not read, or ""."""
     for entry in sorted(directory.iterdir()):
@@ -48,11 +76,22 @@ def _entries(directory: Path, *, recursive: bool) -> Iterator[tuple[Path, str]]:
                 yield from _entries(entry, recursive=True)
             elif not entry.name.startswith("."):
                 yield entry, "this subdirectory was not read; add -R"
-        elif entry.name == "Chart.yaml":
-            raise ManifestError(f"{directory}: an unrendered Helm chart; use `helm template DIR | berth simulate -f -`")
-        elif entry.name in _KUSTOMIZATION_FILES:
-            yield entry, KUSTOMIZATION
-        elif entry.suffix in _SUFFIXES:
-            yield entry, "" if entry.is_file() else "not read, because it is a broken link or a special file"
-        elif not _MANIFEST_LIKE.isdisjoint(suffix.lower() for suffix in entry.suffixes):
-            yield entry, f"not read, because its name does not end in {', '.join(_SUFFIXES)}"
+        elif (reason := _reason(entry, str(directory), is_regular=entry.is_file())) is not None:
+            yield entry, reason
+
+
+def _reason(path: PurePath, parent: str, *, is_regular: bool) -> str | None:
+    """Return why a file is not read, "" if it is, or None if it is irrelevant. Raises ManifestError."""
+    if path.name == "Chart.yaml":
+        raise ManifestError(f"{parent}: an unrendered Helm chart; use `helm template DIR | berth simulate -f -`")
+    if path.name in _KUSTOMIZATION_FILES:
+        return KUSTOMIZATION
+    if is_manifest(path):
+        return "" if is_regular else "not read, because it is a link or a special file"
+    if path.name.startswith("._"):
+        return None
+    if _ARCHIVE_NAME.search(path.name):
+        return ARCHIVE
+    if not _MANIFEST_LIKE.isdisjoint(suffix.lower() for suffix in path.suffixes):
+        return f"not read, because its name does not end in {', '.join(_SUFFIXES)}"
+    return None

@@ -11,6 +11,7 @@ _KINDS_BY_GROUP: Final = {
     "apiextensions.k8s.io": "CustomResourceDefinition",
     "apiregistration.k8s.io": "APIService",
     "apps": "ControllerRevision",
+    "audit.k8s.io": "Event",
     "certificates.k8s.io": "CertificateSigningRequest ClusterTrustBundle PodCertificateRequest",
     "coordination.k8s.io": "LeaseCandidate",
     "discovery.k8s.io": "EndpointSlice",

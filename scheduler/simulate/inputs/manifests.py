@@ -3,10 +3,7 @@
 from __future__ import annotations
 
 import json
-import sys
-from io import BufferedReader
-from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from scheduler.api.meta import Model
 from scheduler.api.names import generated_name
@@ -15,81 +12,68 @@ from scheduler.api.resources import KINDS, resource_of
 from scheduler.assembly.errors import ManifestError
 from scheduler.config.load import is_scheduler_config
 from scheduler.simulate.admission.apply import is_stored
-from scheduler.simulate.findings import Finding, FindingKind
+from scheduler.simulate.findings import Finding, FindingKind, abbreviated
 from scheduler.simulate.inputs.collection import Manifests
 from scheduler.simulate.inputs.decoding import decode_document, decode_workload
-from scheduler.simulate.inputs.directories import manifest_files
-from scheduler.simulate.inputs.documents import parse_documents
 from scheduler.simulate.inputs.field_checks import WorkloadFields, field_problems
 from scheduler.simulate.inputs.history import mapping_at
 from scheduler.simulate.inputs.rejections import name_findings, workload_findings
-from scheduler.simulate.inputs.snapshots import take_snapshot
+from scheduler.simulate.inputs.repeats import Repeats
+from scheduler.simulate.inputs.sources import STDIN, Source
 from scheduler.simulate.progress import unseen
 from scheduler.simulate.workloads import REPLICA_SET, is_workload
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
+    from collections.abc import Iterable
 
     from scheduler.simulate.progress import Progress
 
 __all__ = ["STDIN", "ManifestError", "Manifests", "read_manifests"]
 
-STDIN: Final = "-"
 _LIST: Final = "List"
-_ZSTD_MAGIC: Final = b"\x28\xb5\x2f\xfd"
-"""The first bytes of any zstd stream, and therefore of a snapshot."""
+
+
+class _Reading(NamedTuple):
+    """How to read a document. `own` permits modifying it. Without `repeats`, no object may appear twice."""
+
+    own: bool
+    repeats: Repeats | None = None
 
 
 def read_manifests(
     paths: Iterable[str], *, over: Manifests | None = None, progress: Progress = unseen, recursive: bool = False
 ) -> Manifests:
-    """Read files, directories (their .yaml, .yml and .json files), "-" for standard input, and snapshots.
+    """Read files, directories and archives (their .yaml, .yml and .json files), "-" for standard input, and snapshots.
 
     Each input overrides the earlier ones and `over`. Raises ManifestError for an invalid or empty input.
     """
     found = over if over is not None else Manifests()
+    empty = []
     for path in paths:
         found.begin(path)
-        counts = [
-            _read_stream(found, source, stream, progress)
-            for source, stream in _streams(path, found.findings, recursive=recursive)
-        ]
-        if path != STDIN and Path(path).is_dir():
-            found.directories.add(path)
-        if not any(counts):
-            raise ManifestError(f"{'standard input' if path == STDIN else path}: empty; it contains no objects")
+        source, before = Source(path, found, progress), (found.count, found.config)
+        if not _read_source(found, source, recursive=recursive) and source.name not in found.snapshots:
+            raise ManifestError(f"{source.name}: empty; it contains no objects")
+        if (found.count, found.config) == before:  # a failed `kubectl get -o yaml` prints an empty List
+            empty.append(source.name)
+    if empty:
+        message = "this input has no objects" if len(empty) == 1 else "these inputs have no objects"
+        found.findings.append(Finding(FindingKind.NOTE, abbreviated(empty), message))
     return found
 
 
-def _read_stream(found: Manifests, source: str, stream: BufferedReader, progress: Progress) -> int:
-    """Add the objects of one file, and return the number of its documents."""
-    progress(f"reading {source}", 0, None)
-    if stream.peek(len(_ZSTD_MAGIC))[: len(_ZSTD_MAGIC)] == _ZSTD_MAGIC:
-        take_snapshot(found, source, stream, progress)
-        return 1
-    count, before = 0, (found.count, found.config)
-    for place, value, own in parse_documents(source, stream.read(), found.findings):
-        count += 1
-        try:
-            _add_value(found, place, value, own=own)
-        except RecursionError as exc:
-            raise ManifestError(f"{place}: nested too deeply") from exc
-    if (found.count, found.config) == before:  # a failed `kubectl get -o yaml` prints an empty List
-        found.findings.append(Finding(FindingKind.NOTE, source, "this input has no objects"))
+def _read_source(found: Manifests, source: Source, *, recursive: bool) -> int:
+    """Add the objects of one input, and return the number of its documents."""
+    repeats, count = Repeats(), 0
+    for file in source.files(recursive=recursive):
+        repeats.in_dump = file.in_dump
+        for place, value, own in file.documents:
+            count += 1
+            try:
+                _add_value(found, place, value, _Reading(own, repeats))
+            except RecursionError as exc:
+                raise ManifestError(f"{place}: nested too deeply") from exc
     return count
-
-
-def _streams(path: str, findings: list[Finding], *, recursive: bool) -> Iterator[tuple[str, BufferedReader]]:
-    if path == STDIN:
-        stdin = sys.stdin.buffer
-        yield "standard input", stdin if isinstance(stdin, BufferedReader) else BufferedReader(stdin)  # type: ignore[arg-type]
-        return
-    for file in manifest_files(path, findings, recursive=recursive):
-        try:
-            with file.open("rb") as stream:
-                yield str(file), stream
-        except OSError as exc:
-            raise ManifestError(f"{file}: {exc.strerror or exc}") from exc
 
 
 def add_document(found: Manifests, place: str, value: Any) -> None:
@@ -98,16 +82,17 @@ def add_document(found: Manifests, place: str, value: Any) -> None:
         json.dumps(value, allow_nan=False, skipkeys=True, default=lambda _: None)
     except (ValueError, RecursionError) as exc:
         raise ManifestError(f"{place}: {exc}") from exc
-    _add_value(found, place, value, own=False)
+    _add_value(found, place, value, _Reading(own=False))
 
 
-def _add_value(found: Manifests, place: str, value: Any, *, own: bool) -> None:
+def _add_value(found: Manifests, place: str, value: Any, reading: _Reading) -> None:
     if isinstance(value, Model):
-        found.add(place, value)
+        if not (reading.repeats and reading.repeats.has_object(value)):
+            found.add(place, value)
         return
     if isinstance(value, list):
         for index, item in enumerate(value):
-            _add_value(found, f"{place}, item {index}", item, own=own)
+            _add_value(found, f"{place}, item {index}", item, reading)
         return
     if not isinstance(value, dict):
         raise ManifestError(f"{place}: not a Kubernetes object but {_json_type(value)}")
@@ -120,20 +105,23 @@ def _add_value(found: Manifests, place: str, value: Any, *, own: bool) -> None:
     assert isinstance(api_version, str)
     assert isinstance(kind, str)
     if kind.endswith(_LIST) and isinstance(value.get("items", []), list | None):
-        _add_items(found, place, value, api_version, kind.removesuffix(_LIST), own=own)
+        _add_items(found, place, value, api_version, kind.removesuffix(_LIST), reading)
     elif is_scheduler_config(value):
         if found.config is not None:
             raise ManifestError(f"{place}: a second KubeSchedulerConfiguration; the first is in {found.config[0]}")
         found.config = (place, value)
     else:
-        _add_object(found, place, value, KINDS.get((api_version, kind)), own=own)
+        _add_object(found, place, value, KINDS.get((api_version, kind)), reading)
 
 
-def _add_object(found: Manifests, place: str, value: dict[str, Any], type_: type[Model] | None, *, own: bool) -> None:
+def _add_object(
+    found: Manifests, place: str, value: dict[str, Any], type_: type[Model] | None, reading: _Reading
+) -> None:
     value = _with_identity(found, value, type_)
     has_workload = is_workload(value["apiVersion"], value["kind"])
-    if has_workload and type_ is not None and not (value["kind"] == REPLICA_SET and _has_owner(value)):
-        found.history.add(found.source, value)  # `set_aside` records the other kinds
+    repeats, is_document = reading.repeats, has_workload or type_ is None
+    if repeats and is_document and repeats.has_document(value):
+        return
     if has_workload:
         _add_workload(found, place, value, has_model=type_ is not None)
     if type_ is None:
@@ -141,7 +129,9 @@ def _add_object(found: Manifests, place: str, value: dict[str, Any], type_: type
         if not has_workload:
             found.skipped[value["kind"]] += 1
         return
-    item = decode_document(place, value, type_, own=own)
+    item = decode_document(place, value, type_, own=reading.own)
+    if repeats and not is_document and repeats.has_object(item):
+        return
     found.add(place, item)
     if isinstance(item, Pod) and not is_stored(item):
         found.findings += name_findings("Pod", item.metadata.namespace or "default", item.metadata.name)
@@ -151,6 +141,8 @@ def _add_object(found: Manifests, place: str, value: dict[str, Any], type_: type
 
 
 def _add_workload(found: Manifests, place: str, value: dict[str, Any], *, has_model: bool) -> None:
+    if has_model and not (value["kind"] == REPLICA_SET and mapping_at(value, "metadata").get("ownerReferences")):
+        found.history.add(found.source, value)  # `set_aside` records the other kinds
     workload = decode_workload(place, value)
     problems = field_problems(WorkloadFields, value)
     if workload is not None:
@@ -162,10 +154,6 @@ def _add_workload(found: Manifests, place: str, value: dict[str, Any], *, has_mo
         is_new = not mapping_at(value, "metadata").get("creationTimestamp")
         found.findings.append(Finding(FindingKind.NOT_SIMULATED, _subject(place, value), message, hides_pods=is_new))
     _report(found, place, value, problems)
-
-
-def _has_owner(value: dict[str, Any]) -> bool:
-    return bool(mapping_at(value, "metadata").get("ownerReferences"))
 
 
 def _subject(place: str, value: dict[str, Any]) -> str:
@@ -189,12 +177,14 @@ def _with_identity(found: Manifests, value: dict[str, Any], type_: type[Model] |
     return {**value, "metadata": metadata | added} if added else value
 
 
-def _add_items(found: Manifests, place: str, value: dict[str, Any], api_version: str, kind: str, *, own: bool) -> None:
+def _add_items(
+    found: Manifests, place: str, value: dict[str, Any], api_version: str, kind: str, reading: _Reading
+) -> None:
     """Add the items of a list. Items of a typed list, such as a PodList, may omit their apiVersion and kind."""
     for index, item in enumerate(value.get("items") or ()):
         if isinstance(item, dict) and kind:
             item = {"apiVersion": api_version, "kind": kind, **item}
-        _add_value(found, f"{place}, items[{index}]", item, own=own)
+        _add_value(found, f"{place}, items[{index}]", item, reading)
 
 
 def _json_type(value: Any) -> str:

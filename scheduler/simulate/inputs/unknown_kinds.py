@@ -27,6 +27,7 @@ _NODES: Final = "the nodes that it adds or removes are not simulated; try them w
 _EFFECTS: Final = {
     ("autoscaling", "HorizontalPodAutoscaler"): _AUTOSCALING,
     ("autoscaling.k8s.io", "VerticalPodAutoscaler"): "changes to the pods' requests are not simulated",
+    **{("cluster.x-k8s.io", kind): _NODES for kind in ("MachineDeployment", "MachinePool", "MachineSet")},
     ("karpenter.sh", "NodeClaim"): _NODES,
     ("karpenter.sh", "NodePool"): _NODES,
     ("keda.sh", "ScaledObject"): _AUTOSCALING,
@@ -34,6 +35,7 @@ _EFFECTS: Final = {
     ("kustomize.config.k8s.io", "Kustomization"): KUSTOMIZATION,
     ("kyverno.io", "ClusterPolicy"): _POLICY,
     ("kyverno.io", "Policy"): _POLICY,
+    ("machine.openshift.io", "MachineSet"): _NODES,
     ("scheduling.k8s.io", "PodGroup"): "gang scheduling of its pods is not simulated",
     ("scheduling.k8s.io", "Workload"): "gang scheduling of its pods is not simulated",
     ("scheduling.volcano.sh", "PodGroup"): _NEEDS_CONF,
@@ -67,7 +69,7 @@ def unknown_kind_findings(values: Iterable[dict[str, Any]], history: History | N
         finding_kind, message = effect
         if not history.is_changed(key):  # it comes from a cluster, which accepted it and has its pods
             finding_kind = FindingKind.NOT_SIMULATED
-        elif finding_kind is FindingKind.NOT_SIMULATED and _describes_pods(value):
+        elif finding_kind is FindingKind.NOT_SIMULATED and describes_pods(value):
             findings.append(history.not_simulated(key, message))
             continue
         names.setdefault((key.kind, finding_kind, message), []).append(key.name)
@@ -85,7 +87,7 @@ def effect_of(value: dict[str, Any]) -> tuple[FindingKind, str] | None:
     if api_version == "scheduling.k8s.io/v1beta1" and kind in ("PodGroup", "Workload"):
         return (FindingKind.NOT_SIMULATED, _NEEDS_GATE) if kind == "PodGroup" else None  # Workloads are templates.
     group = api_version.rpartition("/")[0]
-    has_pods = _describes_pods(value)
+    has_pods = describes_pods(value)
     if ("." not in group or group in _BUILT_IN_GROUPS) and (reason := _not_served(api_version, kind)):
         return (FindingKind.NOT_CREATED if has_pods else FindingKind.NOT_SIMULATED), reason
     if has_pods:
@@ -109,8 +111,8 @@ def _not_served(api_version: str, kind: str) -> str:
     return f"not read, because {api_version} has no such kind; {hint}" if hint else ""
 
 
-def _describes_pods(value: dict[str, Any]) -> bool:
-    """Return whether a document of an unknown kind has a pod template, or a field that stands for one."""
+def describes_pods(value: dict[str, Any]) -> bool:
+    """Return whether a document has a pod template, or a field that stands for one."""
     if identity_of(value)[:2] in _EFFECTS:
         return False
     stack: list[Any] = [content_of(value)]

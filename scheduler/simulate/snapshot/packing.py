@@ -8,6 +8,7 @@ import tarfile
 from typing import TYPE_CHECKING, Any, BinaryIO, Final
 
 from scheduler.assembly.errors import ManifestError
+from scheduler.simulate.limits import MAX_UNPACKED_VALUES
 
 if sys.version_info >= (3, 14):
     from compression import zstd
@@ -17,7 +18,7 @@ else:
 if TYPE_CHECKING:
     from collections.abc import Container, Iterator, Mapping
 
-MAX_VALUES: Final = 40_000_000
+MAX_VALUES: Final = MAX_UNPACKED_VALUES
 """JSON values in a snapshot, counted by commas. A decoded value can take 50 times the memory of its text."""
 _WINDOW_LOG: Final = 27
 """The largest window (as a power of two) that is unpacked: 128 MiB."""
