@@ -85,7 +85,7 @@ def _add_input(group: argparse._ArgumentGroup) -> None:
         action="append",
         default=[],
         metavar="FILE",
-        help="a YAML or JSON file, a directory, a snapshot, or - for standard input (may be repeated)",
+        help="a YAML or JSON file, a directory, an archive, a snapshot, or - for standard input (may be repeated)",
     )
     group.add_argument("-R", "--recursive", action="store_true", help="also read the subdirectories of each -f")
     group.add_argument(
