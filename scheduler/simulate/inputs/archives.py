@@ -32,6 +32,11 @@ _COMPRESSIONS: Final = {
 """The first bytes of each format, by the module that reads it."""
 _TAR: Final = re.compile(rb".{257}ustar(\x00|  \x00)", re.DOTALL)
 _ZIP: Final = (b"PK\x03\x04", b"PK\x05\x06")
+_ERRORS: Final[tuple[type[Exception], ...]] = (
+    *(tarfile.TarError, zipfile.BadZipFile, zlib.error),
+    *(EOFError, OSError, ValueError, NotImplementedError, RecursionError),
+)
+"""What the libraries raise for damaged input."""
 _SNAPSHOT_HEAD: Final = "snapshot.json"
 
 Members = dict[PurePosixPath, bytes | None]
@@ -76,7 +81,7 @@ class Unpacker:
 
     @contextmanager
     def _errors(self, source: str, module: str) -> Iterator[None]:
-        errors: tuple[type[Exception], ...] = (tarfile.TarError, zipfile.BadZipFile, zlib.error, EOFError, OSError)
+        errors = _ERRORS
         if module in ("lzma", _ZSTD):
             try:
                 errors += (getattr(import_module(module), "LZMAError" if module == "lzma" else "ZstdError"),)
@@ -86,7 +91,7 @@ class Unpacker:
             yield
         except ManifestError:
             raise
-        except (*errors, ValueError, NotImplementedError, RecursionError) as exc:
+        except errors as exc:
             what = "snapshot or archive" if module == _ZSTD else "or damaged archive"
             raise ManifestError(f"{source}: incomplete {what}: {exc}") from exc
 

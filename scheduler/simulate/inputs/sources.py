@@ -59,7 +59,7 @@ class Source:
     def _stream(self, stream: io.BufferedReader | bytes) -> Iterator[File]:
         self._progress(f"reading {self.name}", 0, None)
         if isinstance(stream, bytes):
-            stream = io.BufferedReader(io.BytesIO(stream))  # type: ignore[type-var]
+            stream = io.BufferedReader(io.BytesIO(stream))
         try:
             content = self._unpacker.unpack(stream, is_manifest)
         except IsSnapshotError:
