@@ -44,8 +44,11 @@ spec:
         containers:
         - name: ${pod.spec.containers[0].name}
           ports: [{name: metrics, containerPort: 8080}]
-    # A RayJob's description sets this annotation.
-    - when: metadata.annotations['ray.io/job-submission-mode'] == 'SidecarMode'
+    # KubeRay sets this label on a RayJob's cluster, and the description of RayJob sets the annotation.
+    - when: >-
+        (metadata.labels['ray.io/job-submission-mode'] or metadata.annotations['ray.io/job-submission-mode'])
+        == 'SidecarMode'
+      ifAbsent: true
       spec:
         containers:
         - name: ray-job-submitter

@@ -20,9 +20,11 @@ spec:
   let:
     selector: spec.selector or source.spec.selector
     hash: status.currentPodHash or 'new'
+    # The operator does not start a Rollout that is paused or invalid from the beginning.
+    isHeld: stored and not status.replicas and has_condition(status.conditions, 'Paused', 'InvalidSpec')
   roles:
   - template: source.spec.template or spec.template
-    replicas: spec.replicas
+    replicas: 0 if isHeld else spec.replicas
     selector: selector
     owner: {apiVersion: apps/v1, kind: ReplicaSet, name: "${metadata.name}-${hash}"}
     patches:
@@ -39,6 +41,8 @@ spec:
     spec:
       selector: ${selector}
   findings:
+  - when: spec.paused and not stored and not status.replicas
+    message: a new Rollout starts no pods while it is paused; it is simulated as resumed
   - when: status.stableRS and status.stableRS != status.currentPodHash
     message: the rest of the update that is in progress is not simulated
   - when: spec.workloadRef.scaleDown in ['onsuccess', 'progressively'] and source.spec.replicas != 0
