@@ -23,6 +23,7 @@ from scheduler.simulate.findings import Finding, FindingKind
 from scheduler.simulate.loop.controller_view import ControllerView
 from scheduler.simulate.loop.drains import Drains
 from scheduler.simulate.loop.fates import Fates
+from scheduler.simulate.loop.job_failures import JobFailures
 from scheduler.simulate.loop.kubelet import Kubelets
 from scheduler.simulate.loop.quota_retries import QuotaRetries
 from scheduler.simulate.loop.replacements import Replacements
@@ -153,12 +154,14 @@ class Simulation:
         replacements = Replacements(view, cluster, self._decisions)
         replacements.rollouts = rollouts = self._rollouts()
         drains, retries = Drains(view, cluster, replacements), QuotaRetries(view, cluster)
+        controllers = [replacements.step, JobFailures(view, self._decisions).step, drains.step]
         steps: list[Step] = [
             self._kubelets.step,
-            *([replacements.step, retries.step, drains.step] if self._has_controllers else []),
+            *(controllers if self._has_controllers else []),
             lambda: scheduling.step(until=lambda: self._has_controllers and cluster.removed),
             *self._group_steps(),
             *([rollouts.step] if rollouts is not None else []),
+            retries.step,
             scheduling.time_out,
         ]
         with unlogged():

@@ -45,6 +45,7 @@ _Percent = Annotated[str, msgspec.Meta(pattern=r"^[0-9]{1,9}%$")]
 _Indexes = Annotated[str, msgspec.Meta(pattern=r"^([0-9]{1,10}(-[0-9]{1,10})?(,|$))*$")]
 _LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"
 _GENERATION: Final = "deprecated.daemonset.template.generation"
+_DEFAULT_BACKOFF_LIMIT: Final = 6
 _FINISHED: Final = ("Complete", "Failed", "SuccessCriteriaMet", "FailureTarget")
 
 
@@ -69,6 +70,7 @@ class JobProgress(msgspec.Struct, frozen=True):
     finished: bool = False
     succeeded: _Count = 0
     ended_indexes: _Indexes = ""
+    failed: _Count = 0
 
 
 class Role(msgspec.Struct, frozen=True):
@@ -99,6 +101,15 @@ class _Retention(msgspec.Struct, frozen=True, rename="camel"):
     when_scaled: str = ""
 
 
+class _FailureRule(msgspec.Struct, frozen=True, rename="camel"):
+    action: str = ""
+    on_pod_conditions: tuple[dict[str, str], ...] = ()
+
+
+class _FailurePolicy(msgspec.Struct, frozen=True):
+    rules: tuple[_FailureRule, ...] = ()
+
+
 class _BaseSpec(msgspec.Struct, frozen=True, rename="camel"):
     replicas: _Count | None = None
     parallelism: _Count | None = None
@@ -116,6 +127,9 @@ class _BaseSpec(msgspec.Struct, frozen=True, rename="camel"):
     completion_mode: Literal["NonIndexed", "Indexed"] = "NonIndexed"
     manual_selector: bool = False
     managed_by: str = ""
+    backoff_limit: _Count | None = None
+    backoff_limit_per_index: _Count | None = None
+    pod_failure_policy: _FailurePolicy = _FailurePolicy()
 
 
 class _JobTemplate(msgspec.Struct, frozen=True):
@@ -134,6 +148,7 @@ class _Condition(msgspec.Struct, frozen=True):
 
 class _Status(msgspec.Struct, frozen=True, rename="camel"):
     succeeded: _Count = 0
+    failed: _Count = 0
     completion_time: str | None = None
     completed_indexes: _Indexes = ""
     failed_indexes: _Indexes = ""
@@ -195,6 +210,8 @@ class Workload(msgspec.Struct, frozen=True):
     concurrency: str = ""
     role: Role | None = None
     """Set if this is a role of a described kind. Its name is then NAME:ROLE, and `selector` finds its pods."""
+    backoff_limit: _Count | None = None
+    """How many failed pods a Job tolerates, or None if evictions do not count toward that."""
 
     @property
     def key(self) -> WorkloadKey:
@@ -304,6 +321,7 @@ def _read(value: dict[str, Any], place: str) -> Workload | None:
         manual_selector=spec.manual_selector,
         external=spec.managed_by not in ("", "kubernetes.io/job-controller"),
         progress=_progress(found.status),
+        backoff_limit=_backoff_limit(spec) if kind in (JOB, CRON_JOB) else None,
         concurrency=found.spec.concurrency_policy,
     ).scaled(spec.parallelism if kind in (JOB, CRON_JOB) else spec.replicas)
     applied = meta.annotations.get(_LAST_APPLIED)
@@ -346,7 +364,20 @@ def _revision_labels(found: _Object) -> dict[str, str]:
 def _progress(status: _Status) -> JobProgress:
     finished = any(each.type in _FINISHED and each.status == "True" for each in status.conditions)
     ended = ",".join(filter(None, (status.completed_indexes, status.failed_indexes)))
-    return JobProgress(finished or bool(status.completion_time), status.succeeded, ended)
+    return JobProgress(finished or bool(status.completion_time), status.succeeded, ended, status.failed)
+
+
+def _backoff_limit(spec: _BaseSpec) -> int | None:
+    rules = spec.pod_failure_policy.rules
+    on_disruption = (
+        rule for rule in rules for each in rule.on_pod_conditions if each.get("type") == "DisruptionTarget"
+    )
+    action = next((rule.action for rule in on_disruption), "Count")
+    if action in ("FailJob", "FailIndex") or (action == "Count" and spec.backoff_limit_per_index == 0):
+        return 0
+    if action == "Ignore" or (spec.backoff_limit is None and spec.backoff_limit_per_index is not None):
+        return None
+    return _DEFAULT_BACKOFF_LIMIT if spec.backoff_limit is None else spec.backoff_limit
 
 
 def _claims(templates: list[dict[str, Any]], namespace: str) -> Iterator[PersistentVolumeClaim]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import copy
 import difflib
+from collections import Counter
 from fnmatch import fnmatchcase
 from typing import TYPE_CHECKING, Any, Final, Protocol, TypeVar
 
@@ -75,6 +76,7 @@ class World:
     - `draining`: the pods that are still on those nodes, because a disruption budget has to allow their eviction.
     - `evicted`: the pods that drains evicted without asking a budget, as they were before.
     - `removed`: the pods that were evicted or lost their node. A replacement has the same key.
+    - `job_disruptions`: the number of such removals, by Job.
     - `rollouts`: the workloads whose controllers would replace outdated pods.
     - `waits_for`: for a new pod of an OrderedReady StatefulSet, the pending pod that must run first.
     """
@@ -88,6 +90,7 @@ class World:
         self.draining: dict[Key, Pod] = {}
         self.evicted: list[Pod] = []
         self.removed: dict[Key, Removal] = {}
+        self.job_disruptions: Counter[WorkloadKey] = Counter()
         self.rollouts: dict[WorkloadKey, Workload] = {}
         self.waits_for: dict[Key, Key] = {}
         self.added_nodes = 0

@@ -14,7 +14,7 @@ from scheduler.simulate.controllers.ownership import Ownership
 from scheduler.simulate.controllers.reconcile import controller_for
 from scheduler.simulate.controllers.templates import renamed
 from scheduler.simulate.finding_log import not_simulated
-from scheduler.simulate.workloads import API_VERSIONS, DAEMON_SET
+from scheduler.simulate.workloads import API_VERSIONS, DAEMON_SET, JOB
 from scheduler.simulate.world import Removal, key_of
 
 if TYPE_CHECKING:
@@ -73,6 +73,8 @@ class Owners:
             self._world.removed[key_of(pod)] = Removal(cause, self.title_of(pod), obstacle, lost=bool(obstacle))
             if obstacle:
                 return None
+            if controller is not None and controller.workload.kind == JOB and controller.replaces_pods:
+                self._world.job_disruptions[controller.workload.key] += 1
         if controller is None:
             return self._on_its_node(pod, renamed(pod, pod.metadata.name, self._world.uid()))
         if not (controller.replaces_pods and self._is_eligible(pod, controller)):

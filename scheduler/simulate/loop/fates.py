@@ -68,9 +68,9 @@ class Fates:
     def findings(self, schedulers: Container[str], preempted: Iterable[Key]) -> Iterator[Finding]:
         """Yield the pods that are lost, cannot start, or were `preempted` and name none of the `schedulers`."""
         owners = Owners(self._world)
-        for key, removal in self._world.removed.items():
-            if removal.lost:
-                yield Finding(FindingKind.LOST_POD, f"Pod {'/'.join(key)}", str(removal), 1)
+        for removal, count in Counter(each for each in self._world.removed.values() if each.lost).items():
+            pods_lost = "" if removal.owner.startswith("Pod ") else f"{count:,} pod{'' if count == 1 else 's'} "
+            yield Finding(FindingKind.LOST_POD, removal.owner, f"{pods_lost}{removal}", count)
         blocked: dict[tuple[str, str], list[str]] = {}
         for pod, reason in self._kubelets.blocked.values():
             blocked.setdefault((owners.title_of(pod), reason), []).append(pod.metadata.name)

@@ -1,0 +1,52 @@
+"""Fails the Jobs whose evicted pods exceed their backoff limit (pkg/controller/job)."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from scheduler.simulate.controllers.ownership import Ownership
+from scheduler.simulate.finding_log import not_simulated
+from scheduler.simulate.storage.ephemeral import delete_pod
+from scheduler.simulate.workloads import CRON_JOB
+from scheduler.simulate.world import Removal, key_of
+
+if TYPE_CHECKING:
+    from scheduler.simulate.decisions import Decisions
+    from scheduler.simulate.loop.controller_view import ControllerView
+    from scheduler.simulate.workloads import Workload, WorkloadKey
+
+
+class JobFailures:
+    """Deletes all pods of a Job once `world.job_disruptions` exceeds what it tolerates. They are then lost."""
+
+    def __init__(self, view: ControllerView, decisions: Decisions) -> None:
+        self._view, self._decisions = view, decisions
+        self._failed: set[WorkloadKey] = set()
+
+    def step(self) -> bool:
+        """Fail the Jobs that are over their limit. Return whether there were any."""
+        world, before = self._view.latest, len(self._failed)
+        for key, count in list(world.job_disruptions.items()):
+            job = world.index(Ownership).workload(key)
+            if job is None or job.backoff_limit is None or key in self._failed:
+                continue
+            if job.progress.failed + count > job.backoff_limit:
+                self._failed.add(key)
+                self._fail(job)
+        return len(self._failed) > before
+
+    def _fail(self, job: Workload) -> None:
+        world = self._view.world()
+        if job.owner not in ("", CRON_JOB):
+            message = f"evictions exceed its backoff limit; its {job.owner} is assumed to restart it"
+            not_simulated(world, job.title, message)
+            return
+        ownership = world.index(Ownership)
+        ownership.put(replace(job, progress=replace(job.progress, finished=True)))
+        obstacle = "the Job has failed, because evictions count toward its backoff limit"
+        for pod in ownership.pods(job.key):
+            delete_pod(world, pod)
+            self._decisions.outdated.add(key_of(pod))
+            world.removed[key_of(pod)] = Removal("deleted", job.title, obstacle, lost=True)
