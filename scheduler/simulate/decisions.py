@@ -134,7 +134,8 @@ class Decisions:
 @contextmanager
 def unlogged() -> Iterator[None]:
     """Suppress the logging of failed attempts, which the decisions already report."""
-    loggers = map(logging.getLogger, (FailureHandler.__module__, "scheduler.cycle.group.binding"))
+    names = (FailureHandler.__module__, "scheduler.cycle.group.binding", "scheduler.plugins.defaultpreemption.failures")
+    loggers = map(logging.getLogger, names)
     before = {logger: logger.disabled for logger in loggers}
     for logger in before:
         logger.disabled = True
