@@ -40,7 +40,7 @@ if TYPE_CHECKING:
 
     Int64s = npt.NDArray[np.int64]
 
-_PODS: Final = "pods"
+POD_SLOTS: Final = "pods"
 DEVICES: Final = "devices"
 """The resource that stands for the devices of a copy's own claims."""
 _PROGRESS_INTERVAL: Final = 50
@@ -75,9 +75,10 @@ class Filling(msgspec.Struct, frozen=True, omit_defaults=True, rename="camel"):
     """The number of copies that fit. `ended` is False if a limit stopped the run, so more may fit.
 
     `binds` is the resource that runs short on the most nodes, or "" if there is none. `message` is the event message of
-    the next copy. `rejected` means that admission, such as a quota, rejected that copy. `where_estimated`
-    means that a quota or limit ended a count of many copies: `where` is then one placement that fits, not the
-    scheduler's.
+    the next copy. `rejected` means that admission, such as a quota, rejected that copy. `where_estimated` means that a
+    quota or limit ended a count of many copies: `where` is then one placement that fits, not the scheduler's.
+
+    If a copy is an object of a described kind, `pods_per_copy` is set, and `where` counts pods.
     """
 
     pod: str
@@ -92,6 +93,7 @@ class Filling(msgspec.Struct, frozen=True, omit_defaults=True, rename="camel"):
     message: str
     rejected: bool = False
     where_estimated: bool = False
+    pods_per_copy: int = 0
 
 
 class _Tally(msgspec.Struct):
@@ -104,7 +106,7 @@ class _Tally(msgspec.Struct):
     rejection: str = ""
 
 
-class _FreeResources:
+class FreeResources:
     """The requests of one copy, and the free resources of the given node rows."""
 
     def __init__(self, simulation: Simulation, requests: Mapping[str, int], rows: npt.NDArray[np.intp]) -> None:
@@ -115,14 +117,14 @@ class _FreeResources:
         """For each resource that a DeviceClass backs, the rows that list it. The others allocate devices instead."""
         unlisted = {name for name, mask in self.listed.items() if not mask.any()}
         self.amounts = {name: amount for name, amount in requests.items() if amount and name not in unlisted}
-        self.amounts[_PODS] = 1
+        self.amounts[POD_SLOTS] = 1
 
     def free(self) -> dict[str, Int64s]:
         """Return the free amount on each row, by resource."""
         table, rows = self._table, self.rows
-        found = {_PODS: table.allowed_pods[rows] - table.pod_count[rows]}
+        found = {POD_SLOTS: table.allowed_pods[rows] - table.pod_count[rows]}
         for name in self.amounts:
-            if name != _PODS:
+            if name != POD_SLOTS:
                 index = table.resource(name)
                 found[name] = table.allocatable[index, rows] - table.requested[index, rows]
         return found
@@ -151,7 +153,7 @@ async def fill(
     first = next(created)
     if not isinstance(first, Rejection) and (problem := missing_claim(simulation.cluster, first)):
         raise ValueError(": ".join(problem))
-    sample, probe = (pod, None) if isinstance(first, Rejection) else (first, _probe(simulation, first))
+    sample, probe = (pod, None) if isinstance(first, Rejection) else (first, probe_nodes(simulation, first))
     columns = _columns(simulation, sample, probe)
     before, stock = columns.free(), DeviceStock(simulation.cluster)
     tally = None
@@ -176,7 +178,7 @@ async def fill(
         fitted_at_first=len(columns.rows),
         where=dict(sorted(where.items(), key=lambda item: (-item[1], item[0]))),
         room=tuple(room),
-        reasons=tuple(_reasons(last.rejections)) if last is not None else (),
+        reasons=tuple(reasons_of(last.rejections)) if last is not None else (),
         message=last.rejections.message() if last is not None else rejection,
         rejected=bool(rejection),
         where_estimated=tally.estimated,
@@ -236,11 +238,11 @@ def _count(
     if tally.ended and isinstance(following := next(created), Rejection):
         tally.rejection = following.message
     elif tally.ended:
-        tally.last = _probe(simulation, first)
+        tally.last = probe_nodes(simulation, first)
     return tally
 
 
-def _probe(simulation: Simulation, pod: Pod) -> Decision | None:
+def probe_nodes(simulation: Simulation, pod: Pod) -> Decision | None:
     """Evaluate a copy on all nodes. Return None if it has no profile or the attempt ends without a decision."""
     scheduler = simulation.scheduler
     info = scheduler.state.info(simulation.adopted(pod))
@@ -253,35 +255,35 @@ def _probe(simulation: Simulation, pod: Pod) -> Decision | None:
     return seen[0] if seen else None
 
 
-def _columns(simulation: Simulation, pod: Pod, probe: Decision | None) -> _FreeResources:
+def _columns(simulation: Simulation, pod: Pod, probe: Decision | None) -> FreeResources:
     info = simulation.scheduler.state.info(pod)
     rows = np.sort(probe.feasible) if probe is not None else np.empty(0, np.intp)
-    return _FreeResources(simulation, info.usage.requests, rows)
+    return FreeResources(simulation, info.usage.requests, rows)
 
 
-def _room(columns: _FreeResources, before: Mapping[str, Int64s]) -> list[Room]:
+def _room(columns: FreeResources, before: Mapping[str, Int64s]) -> list[Room]:
     after = columns.free()
     return [
         Room(
             resource=name,
             a_copy=amount,
-            free_before=_total(before[name]),
-            free_after=_total(after[name]),
-            enough_for=_total(before[name] // amount),
+            free_before=total_free(before[name]),
+            free_after=total_free(after[name]),
+            enough_for=total_free(before[name] // amount),
             short_on=int(np.count_nonzero((after[name] < amount) & columns.listed.get(name, True))),
         )
         for name, amount in columns.amounts.items()
     ]
 
 
-def _total(amounts: Int64s) -> int:
+def total_free(amounts: Int64s) -> int:
     """Return the sum of the positive amounts, which can exceed 64 bits."""
     return sum(np.maximum(amounts, 0).tolist())
 
 
 def _device_room(
     simulation: Simulation,
-    columns: _FreeResources,
+    columns: FreeResources,
     stock: DeviceStock,
     claims: Sequence[ResourceClaim],
     where: Counter[str],
@@ -302,7 +304,8 @@ def _device_room(
     return Room(DEVICES, per_copy, before.total(), after.total(), enough_for, len(short))
 
 
-def _reasons(rejections: Rejections) -> list[Reason]:
+def reasons_of(rejections: Rejections) -> list[Reason]:
+    """Return the reasons why nodes rejected a pod, the most frequent first."""
     groups = list(rejections.groups())
     if rejections.absent is not None:
         groups.append((rejections.absent, np.flatnonzero(rejections.live & ~rejections.evaluated)))

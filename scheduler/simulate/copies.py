@@ -26,7 +26,7 @@ from scheduler.simulate.workloads import DAEMON_SET, REPLICA_SET, STATEFUL_SET, 
 from scheduler.simulate.world import World, key_of
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterable, Iterator
 
 
 def create_copies(world: World, pod: Pod, workload: Workload | None) -> Iterator[Pod | Rejection]:
@@ -34,8 +34,14 @@ def create_copies(world: World, pod: Pod, workload: Workload | None) -> Iterator
 
     A copy counts as rejected if one of its claims is. Raises AdmissionError, and ValueError for a missing template.
     """
+    created = _replicas(world, workload) if workload and workload.kind != DAEMON_SET else _pod_copies(world, pod)
+    return as_copies(world, created)
+
+
+def as_copies(world: World, created: Iterable[Pod | Rejection]) -> Iterator[Pod | Rejection]:
+    """Yield each pod as it is `created`, without a node and unable to preempt, or else its or its claim's rejection."""
     known = len(world.findings)
-    for result in _replicas(world, workload) if workload and workload.kind != DAEMON_SET else _pod_copies(world, pod):
+    for result in created:
         failures = [each for each in world.findings[known:] if each.is_failure]
         world.findings[known:] = [each for each in world.findings[known:] if not each.is_failure]
         known = len(world.findings)

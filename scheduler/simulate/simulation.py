@@ -37,7 +37,7 @@ from scheduler.simulate.rollout.ordered import HeldPods
 from scheduler.simulate.rollout.runner import RolloutRunner
 from scheduler.simulate.volume_controller import VolumeControllerStandIn
 from scheduler.simulate.workloads import DAEMON_SET
-from scheduler.simulate.world import World
+from scheduler.simulate.world import World, key_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
@@ -259,15 +259,31 @@ class Simulation:
 
         Call `run` first. Raises ValueError if no profile matches the pod's scheduler name, or if the pod is gated.
         """
-        stored = self.cluster.put(self.adopted(pod))
-        if stored.spec.scheduler_name not in self.scheduler.profiles:
-            raise ValueError(f"the configuration has no profile for schedulerName {stored.spec.scheduler_name}")
-        uid = stored.metadata.uid
-        self._scheduling.on_attempt = lambda: None
+        uid = self._add(pod).metadata.uid
         while (attempt := self._attempt_for(uid)) is None:
             if not await self._scheduling.step(until=lambda: self._attempt_for(uid)):
                 raise ValueError("the pod is gated by a PreEnqueue plugin or a scheduling gate")
         return attempt
+
+    async def attempt_all(self, pods: Sequence[Pod], observe: DecisionHook) -> list[Pod]:
+        """Add pods together, schedule until nothing changes, and return them as they are then. See `attempt`.
+
+        `observe` is called for every attempt, in place of the simulation's own observer.
+        """
+        keys = [key_of(self._add(pod)) for pod in pods]
+        own, self._observe = self._observe, observe
+        try:
+            await run_until_settled([self._scheduling.step, self._scheduling.time_out], len(keys))
+        finally:
+            self._observe = own
+        return [self.cluster.get(PODS, *key) or pod for key, pod in zip(keys, pods, strict=True)]
+
+    def _add(self, pod: Pod) -> Pod:
+        stored: Pod = self.cluster.put(self.adopted(pod))
+        if stored.spec.scheduler_name not in self.scheduler.profiles:
+            raise ValueError(f"the configuration has no profile for schedulerName {stored.spec.scheduler_name}")
+        self._scheduling.on_attempt = lambda: None
+        return stored
 
     def _attempt_for(self, uid: str) -> Attempt | None:
         last = self._attempt

@@ -41,6 +41,9 @@ def _table(filling: Filling, changes: Sequence[str], *, wide: bool = False) -> N
 
     print_changes(changes, sys.stdout)
     parts: list[Part] = [Styled(_headline(filling), "bold")]
+    if filling.pods_per_copy:
+        failure = f" The next fails: {filling.message}" if filling.ended and not filling.rejected else ""
+        parts.append(Styled(f"A copy has {counted(filling.pods_per_copy, 'pod')}.{failure}"))
     if filling.room and filling.fitted_at_first:
         parts += [Styled(""), _room(filling.room)]
     if filling.reasons:
@@ -48,7 +51,8 @@ def _table(filling: Filling, changes: Sequence[str], *, wide: bool = False) -> N
         parts += [Styled(""), Grid(("NODES", "REJECTED BY", "REASON", "NAMES"), rows, frozenset((0,)))]
     if filling.where:
         shown = list(filling.where.items())[: None if wide else _MAX_NODES_SHOWN]
-        parts += [Styled(""), Grid(("NODE", "COPIES"), [(node, str(n)) for node, n in shown], frozenset((1,)))]
+        heads = ("NODE", "PODS" if filling.pods_per_copy else "COPIES")
+        parts += [Styled(""), Grid(heads, [(node, str(n)) for node, n in shown], frozenset((1,)))]
         if len(shown) < len(filling.where):
             parts.append(
                 Styled(f"and {counted(len(filling.where) - len(shown), 'more node')} (-o wide shows all)", "dim")
@@ -70,7 +74,7 @@ def _headline(filling: Filling) -> str:
     if not filling.ended:
         return f"At least {text}; stopped at the limit (see --fill-limit)."
     if not filling.binds:
-        return f"{text}. Resources are not the limit."
+        return f"{text}." if filling.pods_per_copy else f"{text}. Resources are not the limit."
     short = next(each.short_on for each in filling.room if each.resource == filling.binds)
     share = f"{short:,} of the {filling.fitted_at_first:,} nodes {'has' if short == 1 else 'have'}"
     if filling.fitted_at_first == 1:

@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from scheduler.cli.simulate.checks import Checks
     from scheduler.cli.simulate.inputs import Given
     from scheduler.cli.simulate.variants import Setting
+    from scheduler.simulate.capacity import Filling
     from scheduler.simulate.decisions import PodDecision
     from scheduler.simulate.findings import Finding
     from scheduler.simulate.html_report import Report
@@ -222,21 +223,18 @@ def _run_fill(
     """Schedule the pending pods, then count the copies that fit. Return a print function and the verdict."""
     from scheduler.cli.simulate.capacity import print_filling
     from scheduler.cli.simulate.conditions import at_least_result
-    from scheduler.cli.simulate.inputs import read_template
-    from scheduler.simulate.capacity import Filling, fill
+    from scheduler.cli.simulate.fill_input import read_fill
     from scheduler.simulate.inputs.manifests import ManifestError
 
     namespace = setting.namespace
-    pod, workload = read_template(namespace.fill, setting.manifests)
+    fill = read_fill(namespace.fill, setting.manifests)
     simulation = setting.of_world(world, configs[0])
     findings: list[Finding] = []
 
     async def run() -> Filling:
         checks.add(world, simulation, await simulation.run(lambda done, total: progress("scheduling", done, total)))
         limit, at_least = namespace.fill_limit, namespace.at_least
-        return await fill(
-            simulation, pod, progress, limit=limit, at_least=at_least, workload=workload, findings=findings
-        )
+        return await fill(simulation, progress=progress, limit=limit, at_least=at_least, findings=findings)
 
     try:
         filling = asyncio.run(run())

@@ -121,24 +121,9 @@ def read_pod(path: str) -> Pod:
 
 def read_template(path: str, manifests: Manifests) -> tuple[Pod, Workload | None]:
     """Return the pod of a `--fill` file and its workload, and add its findings to `manifests`. Raises ManifestError."""
-    from scheduler.api.objects import Pod
-    from scheduler.api.resources import resource_of
-    from scheduler.simulate.findings import Finding, FindingKind
-    from scheduler.simulate.inputs.manifests import ManifestError, Manifests, read_manifests
-    from scheduler.simulate.workloads import API_VERSIONS
+    from scheduler.cli.simulate.fill_input import read_fill_file, template_in
 
-    found = Manifests()
-    found.namespace = manifests.namespace
-    read_manifests([path], over=found).declare([])
-    manifests.findings += found.findings
-    if others := {resource_of(type(item)).kind for item in found.objects} - {"Pod", *API_VERSIONS}:
-        message = f"--fill ignores the {', '.join(sorted(others))} in this file; pass other objects with -f"
-        manifests.findings.append(Finding(FindingKind.NOT_SIMULATED, path, message))
-    pods = [item for item in found.objects if isinstance(item, Pod)]
-    pods += [workload.pod(workload.name, f"fill/{workload.name}") for workload in found.workloads.values()]
-    if len(pods) != 1:
-        raise ManifestError(f"{path}: found {len(pods) or 'no'} pods or workloads; --fill needs exactly one")
-    return pods[0], next(iter(found.workloads.values()), None)
+    return template_in(path, read_fill_file(path, manifests), manifests)
 
 
 def compares(namespace: argparse.Namespace) -> bool:

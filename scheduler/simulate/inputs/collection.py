@@ -175,6 +175,11 @@ class Manifests:
             elif _key(item) not in self._objects or key in result.updated:
                 self._objects[_key(item)] = with_spec_of(self._objects.get(_key(item)), item)
 
+    @property
+    def declared_kinds(self) -> Sequence[Kind[Any]]:
+        """The kinds that the configuration reads in addition to the built-in ones. Call `declare` first."""
+        return self._kinds
+
     def as_read(self) -> tuple[list[Model], list[Workload]]:
         """Return the objects and workloads without what the described objects expand to."""
         return self._as_read or (self.objects, list(self.workloads.values()))

@@ -1,0 +1,74 @@
+"""Reads the file of `--fill`: a pod, a workload, or an object of a described kind."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING
+
+from scheduler.api.objects import Pod
+from scheduler.api.resources import resource_of
+from scheduler.simulate.capacity import fill
+from scheduler.simulate.findings import Finding, FindingKind
+from scheduler.simulate.inputs.described import unread_finding
+from scheduler.simulate.inputs.manifests import ManifestError, Manifests, read_manifests
+from scheduler.simulate.object_capacity import fill_objects
+from scheduler.simulate.object_copies import ObjectCopies
+from scheduler.simulate.workloads import API_VERSIONS
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Iterable
+
+    from scheduler.api.meta import Model
+    from scheduler.simulate.capacity import Filling
+    from scheduler.simulate.workloads import Workload
+
+
+def read_fill(path: str, manifests: Manifests) -> Callable[..., Awaitable[Filling]]:
+    """Return `fill` or `fill_objects`, bound to what the file holds. Raises ManifestError.
+
+    The file's findings are added to `manifests`.
+    """
+    found = read_fill_file(path, manifests)
+    described = [each for each in found.custom.objects.values() if found.custom.is_described(each.value)]
+    if not described:
+        pod, workload = template_in(path, found, manifests)
+        return partial(fill, pod=pod, workload=workload)
+    objects, workloads = found.as_read()
+    _require_one(path, len(described) + len(workloads) + sum(isinstance(item, Pod) for item in objects))
+    # These findings come from an expansion without the cluster's workloads and the configuration's kinds.
+    alone = found.custom.resolution
+    outdated = {*alone.findings, *(unread_finding(key, value) for key, value in alone.objects.items())}
+    found.custom.resolve(manifests.workloads, ())
+    copies = ObjectCopies(described[0], found.custom, manifests)
+    manifests.findings += [*(each for each in found.findings if each not in outdated), *copies.findings]
+    manifests.findings += _ignored(path, objects)
+    return partial(fill_objects, copies=copies)
+
+
+def read_fill_file(path: str, manifests: Manifests) -> Manifests:
+    """Read a file with the namespace, WorkloadKinds and runtimes of `manifests`. Raises ManifestError."""
+    found, custom = Manifests(), manifests.custom
+    found.namespace = manifests.namespace
+    found.custom = custom.with_objects(each for each in custom.objects.values() if not custom.is_described(each.value))
+    read_manifests([path], over=found).declare([])
+    return found
+
+
+def template_in(path: str, found: Manifests, manifests: Manifests) -> tuple[Pod, Workload | None]:
+    """Return the only pod in `found` and its workload, and add the findings to `manifests`. Raises ManifestError."""
+    manifests.findings += [*found.findings, *_ignored(path, found.objects)]
+    pods = [item for item in found.objects if isinstance(item, Pod)]
+    pods += [workload.pod(workload.name, f"fill/{workload.name}") for workload in found.workloads.values()]
+    _require_one(path, len(pods))
+    return pods[0], next(iter(found.workloads.values()), None)
+
+
+def _require_one(path: str, count: int) -> None:
+    if count != 1:
+        raise ManifestError(f"{path}: found {count or 'no'} pods or workloads; --fill needs exactly one")
+
+
+def _ignored(path: str, objects: Iterable[Model]) -> list[Finding]:
+    others = sorted({resource_of(type(item)).kind for item in objects} - {"Pod", *API_VERSIONS})
+    message = f"--fill ignores the {', '.join(others)} in this file; pass other objects with -f"
+    return [Finding(FindingKind.NOT_SIMULATED, path, message)] if others else []
