@@ -159,6 +159,10 @@ def read_input(namespace: argparse.Namespace, progress: Progress) -> Manifests:
         found.left_out.update(live.left_out)
     found.namespace = namespace.namespace or found.namespace
     read_manifests(namespace.filename, over=found, progress=progress, recursive=namespace.recursive)
+    if namespace.from_cluster:
+        from scheduler.simulate.inputs.live_described import add_described
+
+        add_described(found, namespace.kubeconfig, namespace.context, progress)
     if "poddisruptionbudgets" in found.left_out and any(flag == "--drain" for flag, _ in namespace.changes):
         found.findings.append(found.noted("--drain", "Disruption budgets were not read, and may block the drain."))
     found.check_anonymized(has_other_input=bool(namespace.fill))

@@ -104,12 +104,31 @@ class Manifests:
         self._input = source
         self._unknown.append((source, []))
 
-    def set_aside(self, place: str, value: dict[str, Any]) -> None:
-        """Store a document of a kind that is not built in, until the configuration is known."""
+    def set_aside(self, place: str, value: dict[str, Any], *, trimmed: bool = False) -> None:
+        """Store a document of a kind that is not built in, until the configuration is known.
+
+        A `trimmed` one, from a snapshot, is not compared with other versions of the object.
+        """
         self._unknown[-1][1].append((place, value))
-        self.history.add(self._input, value)
+        if not trimmed:
+            self.history.add(self._input, value)
         self.count += 1
         self.other_versions.add(value["apiVersion"])
+
+    def undeclared(self) -> list[tuple[str, dict[str, Any]]]:
+        """Return the place and value of each document that is set aside."""
+        return [entry for _, values in self._unknown for entry in values]
+
+    def add_beneath(self, documents: Sequence[dict[str, Any]], objects: Iterable[Model]) -> None:
+        """Add more of the cluster's documents and objects, as if they had been read before all other inputs."""
+        self._unknown.insert(0, (CLUSTER, [(CLUSTER, value) for value in documents]))
+        for value in documents:
+            self.history.add_first(CLUSTER, value)
+            self.count += 1
+            self.other_versions.add(value["apiVersion"])
+        for item in objects:
+            if self._objects.setdefault(_key(item), item) is item:
+                self._added.append((CLUSTER, CLUSTER, item))
 
     def declare(self, kinds: Sequence[Kind[Any]], live: Iterable[Model] = ()) -> None:
         """Add the documents of these kinds, overriding the cluster's `live` objects, and expand the described ones.
@@ -120,10 +139,11 @@ class Manifests:
             self._objects.setdefault(_key(item), item)
             self._added.append((CLUSTER, CLUSTER, item))
         unread = []
+        for place, value in self.undeclared():
+            if is_description(value):
+                self.custom.describe(place, value)
         unknown, self._unknown = self._unknown, []
         self._kinds = kinds
-        for place, value in (entry for _, values in unknown for entry in values if is_description(entry[1])):
-            self.custom.describe(place, value)
         for source, values in unknown:
             self.begin(source)
             for place, value in values:
@@ -193,7 +213,8 @@ class Manifests:
         key = _key(item)
         self._register(place, (resource_of(type(item)).kind, *key[1:]), item)
         if key in self._objects:
-            self.replaced[self._input] += 1
+            if self._input != CLUSTER:  # which is listed twice for a kind that is both described and declared
+                self.replaced[self._input] += 1
             if changes_requests(self._objects[key], item):
                 message = "its spec is immutable: an API server rejects the update, so delete and recreate it"
                 subject = f"{type(item).__name__} {'/'.join(key[1:])}"

@@ -48,6 +48,14 @@ class History:
         if old is not None or not mapping_at(value, "metadata").get("creationTimestamp"):
             self._changed_by[key] = source
 
+    def add_first(self, source: str, value: dict[str, Any]) -> None:
+        """Record a document as the version that precedes the latest one."""
+        key = identity_of(value)
+        later, later_source = self._latest.pop(key, None), self._changed_by.pop(key, source)
+        self.add(source, value)
+        if later is not None:
+            self.add(later_source, later)
+
     def __iter__(self) -> Iterator[tuple[Identity, dict[str, Any]]]:
         return iter(self._latest.items())
 

@@ -75,7 +75,7 @@ _EFFECT_IF_UNREAD: Final[dict[kinds.Resource[Any], str]] = {
     kinds.RESOURCE_CLAIMS: "allocated devices count as free",
 }
 """The effect on the simulation if a kind cannot be read. Kinds that are not listed here concern volumes."""
-_READ_ERRORS: Final = (ApiError, TransportError, AuthError, DecodeError, msgspec.DecodeError)
+READ_ERRORS: Final = (ApiError, TransportError, AuthError, DecodeError, msgspec.DecodeError)
 _FORBIDDEN: Final = 403
 _NOT_FOUND: Final = 404
 _EXPIRED: Final = 410
@@ -126,7 +126,7 @@ async def read_cluster(
 ) -> Live:
     """List all objects that scheduling reads. Raises ManifestError if the cluster cannot be read."""
     return await read_all(
-        await _connect(kubeconfig, context), progress, finished_members=finished_members, creation=creation
+        await connect_to(kubeconfig, context), progress, finished_members=finished_members, creation=creation
     )
 
 
@@ -134,13 +134,13 @@ async def read_kinds(kubeconfig: str, context: str, declared: Sequence[Kind[Any]
     """Return the objects of declared kinds, and notes on forbidden optional ones. Raises ManifestError."""
     found: list[Model] = []
     notes = []
-    connection = await _connect(kubeconfig, context)
+    connection = await connect_to(kubeconfig, context)
     async with Session(connection, qps=0) as session:
         for kind in declared:
             resource = kinds.resource_for_kind(kind)
             try:
-                found += await _list(session, resource, unseen)
-            except _READ_ERRORS as exc:
+                found += await list_objects(session, resource, unseen)
+            except READ_ERRORS as exc:
                 if kind.optional and isinstance(exc, ApiError) and exc.is_not_found:
                     continue  # The running scheduler sees no such objects either.
                 fixes = {
@@ -155,7 +155,8 @@ async def read_kinds(kubeconfig: str, context: str, declared: Sequence[Kind[Any]
     return found, notes
 
 
-async def _connect(kubeconfig: str, context: str) -> Connection:
+async def connect_to(kubeconfig: str, context: str) -> Connection:
+    """Return the connection of a kubeconfig's context. Raises ManifestError."""
     try:
         return await connect(kubeconfig or None, context=context or None)
     except AuthError as exc:
@@ -177,9 +178,10 @@ async def read_all(
     unserved: list[str] = []
     async with Session(connection, qps=0) as session:
         for resource in (*READ, *READ_FOR_CREATION) if creation else READ:
+            fields = kinds.UNFINISHED_PODS.field if resource is kinds.PODS and not finished_members else ""
             try:
-                found += await _list(session, resource, progress, finished=finished_members, workloads=workloads)
-            except _READ_ERRORS as exc:
+                found += await list_objects(session, resource, progress, fields=fields, workloads=workloads)
+            except READ_ERRORS as exc:
                 status = exc.status if isinstance(exc, ApiError) else 0
                 if status == _NOT_FOUND and resource in _DEVICES:
                     unserved.append(resource.plural)
@@ -220,19 +222,18 @@ def _permission_message(resource: kinds.Resource[Any], response: str) -> str:
     )
 
 
-async def _list(
+async def list_objects(
     session: Session,
     resource: kinds.Resource[Any],
     progress: Progress,
     *,
-    finished: bool = False,
+    fields: str = "",
     workloads: list[Workload] | None = None,
 ) -> list[Model]:
-    """Return the objects of a resource. Those with pod templates are also appended to `workloads`."""
+    """Return the objects that match a field selector. Those with pod templates are also appended to `workloads`."""
     templates: list[Workload] = []
     items: list[Model] = []
-    unfinished = resource is kinds.PODS and not finished
-    selector = f"&fieldSelector={quote(kinds.UNFINISHED_PODS.field, safe='')}" if unfinished else ""
+    selector = f"&fieldSelector={quote(fields, safe='')}" if fields else ""
     token = ""
     limit = _PAGE_SIZE
     activity = f"reading {resource.plural}"

@@ -11,6 +11,7 @@ from scheduler.config.features import FeatureGates
 from scheduler.config.load import default_config
 from scheduler.simulate.admission import AdmissionError
 from scheduler.simulate.inputs.live import read_cluster, read_kinds
+from scheduler.simulate.inputs.live_described import add_described
 from scheduler.simulate.inputs.manifests import Manifests, read_manifests
 from scheduler.simulate.volcano.inputs import check_objects, with_volcano_kinds
 from scheduler.simulate.volcano.simulation import VolcanoSimulation
@@ -46,7 +47,10 @@ def load_simulation(
         for workload in live.workloads:
             manifests.add_workload(workload)
         manifests.namespace = live.namespace
-    read_manifests(paths, over=manifests).declare(kinds)
+    read_manifests(paths, over=manifests)
+    if cluster is not None and paths:
+        add_described(manifests, *cluster)
+    manifests.declare(kinds)
     check_objects(manifests, name)
     world = World(manifests.objects, manifests.workloads.values())
     gates = FeatureGates()
