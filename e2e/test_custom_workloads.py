@@ -1,6 +1,7 @@
 """Operators' workloads on the real API server, with minimal CRDs. The tests create the objects that operators would."""
 
 import json
+import re
 
 import pytest
 
@@ -10,15 +11,18 @@ from e2e.controlplane import ControlPlane, wait_until
 from e2e.controlplane.api import ApiError
 from e2e.test_explain import allow, person
 from scheduler.cli.main import main
+from tests.simulate.kinds.samples import sample
 
 JOB_SET = "jobset.x-k8s.io/v1alpha2", "JobSet"
 LWS = "leaderworkerset.x-k8s.io/v1", "LeaderWorkerSet"
 RAY_JOB = "ray.io/v1", "RayJob"
 RAY_CLUSTER = "ray.io/v1", "RayCluster"
 FLEET = "example.com/v1", "Fleet"
+TRAIN_JOB = "trainer.kubeflow.org/v1alpha1", "TrainJob"
+RUNTIME = "trainer.kubeflow.org/v1alpha1", "ClusterTrainingRuntime"
 JOB = "batch/v1", "Job"
 STATEFUL_SET = "apps/v1", "StatefulSet"
-SHORT_NAMES = {JOB_SET: ["js"], LWS: ["lws"], RAY_JOB: [], RAY_CLUSTER: [], FLEET: ["fl"]}
+SHORT_NAMES = {JOB_SET: ["js"], LWS: ["lws"], RAY_JOB: [], RAY_CLUSTER: [], FLEET: ["fl"], TRAIN_JOB: [], RUNTIME: []}
 
 
 def definition(api_version, kind, short_names):
@@ -31,7 +35,7 @@ def definition(api_version, kind, short_names):
         "metadata": {"name": f"{plural}.{group}"},
         "spec": {
             "group": group,
-            "scope": "Namespaced",
+            "scope": "Cluster" if kind.startswith("Cluster") else "Namespaced",
             "names": {"plural": plural, "kind": kind, "shortNames": short_names},
             "versions": [{"name": version, "served": True, "storage": True, "schema": schema}],
         },
@@ -139,3 +143,38 @@ def test_explain_follows_each_operators_owners(operator_cluster, objects, run):
     wait_for_permission(operator_cluster, "ada", verb="list", resource="pods")
     status, _, err = explain("js/train", user="ada")
     assert (status, "Job.batch" in err, "the pods of those are not counted" in err) == (1, True, True), err
+
+
+def test_simulate_reads_the_installed_kinds(operator_cluster, objects, run, tmp_path, capsys):
+    first, second = operator_cluster.add_nodes(2, cpu="4")
+    operator_cluster.api.create(sample("ClusterTrainingRuntime"))
+    ray = objects.add(RAY_CLUSTER, "ray", headGroupSpec={"template": template()}, workerGroupSpecs=[])
+    objects.pod("ray-head", ray, labels={"ray.io/cluster": "ray", "ray.io/node-type": "head"}, nodeName=first)
+    fleet = objects.add(FLEET, "ship", size=2, pod=template())
+    done = objects.pod("ship-0", fleet, nodeName=second)
+    operator_cluster.api.replace(done | {"status": {"phase": "Succeeded"}}, subresource="status")
+    role = {"template": "spec.pod", "replicas": "spec.size", "firstIndex": 0}
+    spec = {"group": "example.com", "kind": "Fleet", "versions": ["v1"], "roles": [role]}
+    kind = {"apiVersion": "simulate.berth.dev/v1alpha1", "kind": "WorkloadKind", "spec": spec}
+    (tmp_path / "new.json").write_text(json.dumps([kind, sample("TrainJob", trainer={"numNodes": 1})]))
+    inputs = "--from-cluster", f"-f={tmp_path}/new.json", "-n", objects.namespace
+    changes = f"--drain={first}", "--scale=fleet/ship=3", "-o=json"
+
+    status, out, err = run("simulate", *inputs, *changes)
+    assert status == 0, err
+    live = json.loads(out)
+    placed = {each["pod"].partition("/")[2]: each["node"] for each in live["decisions"]}
+    (trainer,) = (name for name in placed if name.startswith("x-node-0"))
+    assert placed == dict.fromkeys(("ray-head", "ship-1", "ship-2", trainer), second)
+    assert not live.get("findings")
+
+    assert run("simulate", *inputs, f"--snapshot={tmp_path}/a.tar.zst")[0] == 0
+    assert main(["simulate", f"-f={tmp_path}/a.tar.zst", *changes]) == 0
+    assert json.loads(capsys.readouterr().out)["decisions"] == live["decisions"]
+
+    rule = {"apiGroups": ["", "ray.io"], "resources": ["nodes", "pods", "rayclusters"], "verbs": ["list"]}
+    allow(operator_cluster, person("bob"), rule, everywhere=True)
+    wait_for_permission(operator_cluster, "bob", verb="list", resource="nodes")
+    findings = json.loads(run("simulate", "--from-cluster", "-o=json", user="bob")[1])["findings"]
+    forbidden = set(re.findall(r"no permission to list (\w+)\.", str(findings)))
+    assert forbidden == {"jobsets", "leaderworkersets", "rayjobs", "trainjobs", "clustertrainingruntimes"}

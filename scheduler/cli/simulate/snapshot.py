@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from contextlib import suppress
+from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -21,6 +22,7 @@ if TYPE_CHECKING:
     from scheduler.simulate.inputs.manifests import Manifests
     from scheduler.simulate.progress import Progress
     from scheduler.simulate.snapshot.archive import About
+    from scheduler.simulate.snapshot.described import DescribedInput
     from scheduler.simulate.snapshot.pseudonyms import Pseudonyms
 
 
@@ -33,6 +35,7 @@ def save_snapshot(
     """
     from scheduler.simulate.snapshot.annotation_filter import has_plugin_packages
     from scheduler.simulate.snapshot.archive import write_snapshot
+    from scheduler.simulate.snapshot.described import FROZEN
     from scheduler.simulate.snapshot.devices import DEVICES
 
     # Findings on unread kinds are restored from `left_out`.
@@ -42,6 +45,7 @@ def save_snapshot(
         if not each.message.endswith(tuple(f": {text}." for text in manifests.left_out.values()))
     ]
     patterns = getattr(namespace, "keep_annotations", None) or (["*"] if has_plugin_packages() else [])
+    as_read, workloads = manifests.as_read()
     written: list[tuple[About, Pseudonyms | None]] = []
 
     def write(out: BinaryIO) -> None:
@@ -49,14 +53,15 @@ def save_snapshot(
         written.append(
             write_snapshot(
                 out,
-                manifests.objects if objects is None else objects,
+                as_read if objects is None else objects,
                 taken=taken,
                 left_out=manifests.left_out,
                 anonymize=namespace.anonymize,
                 progress=progress,
-                workloads=manifests.workloads.values(),
+                workloads=workloads,
                 findings=findings,
                 keep_annotations=patterns,
+                described=_described(manifests, anonymize=namespace.anonymize),
             )
         )
 
@@ -70,6 +75,9 @@ def save_snapshot(
         note(remark)
     if DEVICES in about.left_out and DEVICES not in manifests.left_out:
         warn(f"{target} has no devices: {about.left_out[DEVICES]}")
+    for finding in about.findings:
+        if finding.message == FROZEN:
+            warn(f"{target}: {finding}")
     if about.plugin_annotations:
         note(f"Saved annotations for plugins (select with --keep-annotation): {', '.join(about.plugin_annotations)}")
     counts = ", ".join(f"{count:,} {plural}" for plural, count in about.counts.items())
@@ -78,6 +86,16 @@ def save_snapshot(
     replaced = f", {names.counts().total():,} names replaced" if names is not None else ""
     note(f"{target}: {counts or 'nothing'} ({size_text}{replaced})")
     return OK
+
+
+def _described(manifests: Manifests, *, anonymize: bool) -> DescribedInput | None:
+    from scheduler.simulate.inputs.snapshots import described_input
+
+    if (described := described_input(manifests, anonymize=anonymize)) is None:
+        return None
+    from scheduler.simulate.volcano.job_spec import Job
+
+    return replace(described, object_types={("batch.volcano.sh/v1alpha1", "Job"): Job})
 
 
 def _write_atomically(target: Path, write: Callable[[BinaryIO], object]) -> None:

@@ -40,7 +40,7 @@ def save_trimmed(
     namespace: argparse.Namespace, manifests: Manifests, declared: Sequence[Kind[Any]], progress: Progress
 ) -> int:
     """Write a snapshot with trimmed Volcano objects. Kinds that plugins have `declared` stay whole."""
-    return save_snapshot(namespace, manifests, progress, trim_objects(manifests.objects, declared))
+    return save_snapshot(namespace, manifests, progress, trim_objects(manifests.as_read()[0], declared))
 
 
 def read_objects(namespace: argparse.Namespace, manifests: Manifests, declared: Sequence[Kind[Any]]) -> None:

@@ -1,22 +1,31 @@
-"""Adds the content of a snapshot to a simulation's input."""
+"""Adds the content of a snapshot to a simulation's input, and prepares an input's described part for one."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
+from scheduler.api.decode import DecodeError
 from scheduler.api.meta import Model
 from scheduler.assembly.errors import ManifestError
 from scheduler.simulate.findings import Finding, FindingKind
+from scheduler.simulate.inputs.described import unread_finding
+from scheduler.simulate.inputs.rejections import name_findings
+from scheduler.simulate.kinds.documents import document_key
 from scheduler.simulate.snapshot.annotation_filter import has_plugin_packages
 from scheduler.simulate.snapshot.devices import DEVICE_KINDS
 from scheduler.simulate.workloads import Workload
+from scheduler.simulate.world import key_of
 
 if TYPE_CHECKING:
+    from collections.abc import Iterator
     from io import BufferedReader
 
     from scheduler.simulate.inputs.collection import Manifests
+    from scheduler.simulate.kinds.documents import Document
+    from scheduler.simulate.kinds.expansion import Expansion
     from scheduler.simulate.progress import Progress
     from scheduler.simulate.snapshot.archive import About
+    from scheduler.simulate.snapshot.described import DescribedInput
 
 
 def take_snapshot(found: Manifests, source: str, stream: BufferedReader, progress: Progress) -> None:
@@ -35,11 +44,44 @@ def take_snapshot(found: Manifests, source: str, stream: BufferedReader, progres
         elif isinstance(item, Workload):
             found.add_workload(item)
         elif isinstance(item.get("apiVersion"), str) and isinstance(item.get("kind"), str):
-            # Not read as a document: a snapshot must not supply a configuration.
-            found.set_aside(place, item)
-            found.skipped[item["kind"]] += 1
+            _set_aside(found, place, item)  # Not read as a document: a snapshot must not supply a configuration.
         else:
             raise ManifestError(f"{place}: every object needs an apiVersion and a kind")
+
+
+def _set_aside(found: Manifests, place: str, value: dict[str, Any]) -> None:
+    from scheduler.simulate.snapshot.saved_documents import STATE, restored
+
+    is_described = STATE in value
+    if is_described:
+        try:
+            value, is_update = restored(value)
+        except DecodeError as exc:
+            raise ManifestError(f"{place}: {exc}") from exc
+        if is_update:
+            found.begin(found.source)
+    found.set_aside(place, value, trimmed=is_described)
+    found.skipped[value["kind"]] += 1
+
+
+def described_input(found: Manifests, *, anonymize: bool) -> DescribedInput | None:
+    """Return the described part of an input for `write_snapshot`, or None if it has none."""
+    from scheduler.simulate.snapshot.described import DescribedInput
+
+    if not found.custom.documents():
+        return None
+    given = {(type(item), key_of(item)) for item in found.as_read()[0]}
+
+    def generated(expansion: Expansion) -> list[Model]:
+        return [item for item in found.decode_generated(expansion.objects) if (type(item), key_of(item)) not in given]
+
+    def findings(document: Document, expansion: Expansion) -> Iterator[Finding]:
+        yield from expansion.findings
+        yield from (unread_finding(document_key(each), each) for each in expansion.objects)
+        if not anonymize:  # a pseudonym is always valid
+            yield from name_findings(*document.key[1:])
+
+    return DescribedInput(found.custom, generated, findings)
 
 
 def _report_omissions(found: Manifests, source: str, about: About) -> None:

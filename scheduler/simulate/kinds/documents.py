@@ -15,7 +15,8 @@ from scheduler.simulate.kinds.merging import applied
 DocumentKey = tuple[str, str, str, str]
 """API group, kind, namespace and name."""
 
-_LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"
+LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"
+SAVED_REVISIONS: Final = "snapshot.berth.dev/template-revisions"
 
 
 class _Envelope(msgspec.Struct):
@@ -56,6 +57,12 @@ class Document(msgspec.Struct, frozen=True):
         return self.dumped is not None and self.dumped.get("spec") == self.value.get("spec")
 
     @property
+    def saved_revisions(self) -> list[str]:
+        """If the dump is from a snapshot, which trims pod templates: the hashes of the whole ones."""
+        annotations = (self.dumped["metadata"].get("annotations") if self.dumped else None) or {}
+        return annotations[SAVED_REVISIONS].split(",") if annotations.get(SAVED_REVISIONS) else []
+
+    @property
     def reference(self) -> OwnerReference:
         """The owner reference of the objects that it controls."""
         meta, kind = self.metadata, self.value["kind"]
@@ -78,7 +85,7 @@ class Document(msgspec.Struct, frozen=True):
         if old is None or old.dumped is None or self.dumped is not None:
             return self
         try:
-            last = msgspec.json.decode(old.metadata.annotations.get(_LAST_APPLIED, "{}"))
+            last = msgspec.json.decode(old.metadata.annotations.get(LAST_APPLIED, "{}"))
         except msgspec.DecodeError:
             last = {}  # The API server does not validate the annotation.
         identity = {key: value for key, value in self.value["metadata"].items() if value is not None}

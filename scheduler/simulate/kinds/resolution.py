@@ -21,6 +21,7 @@ from scheduler.simulate.kinds.expansion import Expansion, MissingObjectError, ex
 from scheduler.simulate.kinds.expressions import ExpressionError
 from scheduler.simulate.kinds.merging import same_template, with_changes
 from scheduler.simulate.limits import MAX_ROLES, over_limit
+from scheduler.simulate.revision import revision_of
 from scheduler.simulate.workloads import JobProgress, is_workload
 
 if TYPE_CHECKING:
@@ -132,6 +133,16 @@ class Resolution:
                     index[namespace, "label", *label].append(pod)
         return dict(index)  # type: ignore[arg-type]
 
+    def superseded_by(self, key: DocumentKey, expansion: Expansion) -> set[WorkloadKey]:
+        """Return the part of `superseded` that is due to one object."""
+        owners = {(each.reference.kind, each.namespace, each.reference.name) for each in expansion.workloads}
+        owned = (each for kind, _, _ in owners for each in self._given_by_owner.get((kind, *key[1:]), ()))
+        return self.superseded & {*owners, *owned}
+
+    @cached_property
+    def _saved_revisions(self) -> set[str]:
+        return {revision for each in self._documents.values() for revision in each.saved_revisions}
+
     @cached_property
     def _children(self) -> dict[tuple[DocumentKey, str], Document]:
         """The input's documents by their controller and their kind."""
@@ -218,7 +229,8 @@ class Resolution:
             return bool(pods) and not any(matches_template(pod, workload.template) for pod in pods)
         old, new = before.templates[workload.key], after.templates[workload.key]
         return previous[workload.key].replicas > 0 and (
-            self._uses_changed or not (old is new or same_template(old, new))
+            self._uses_changed
+            or not (old is new or same_template(old, new) or revision_of(new) in self._saved_revisions)
         )
 
     def _merged(self, workload: Workload, previous: Workload | None, *, changed: bool) -> Workload:

@@ -26,15 +26,20 @@ _Convert: TypeAlias = "Callable[[Model | Workload], dict[str, Any]]"
 
 def anonymizer(items: Sequence[Model | Workload], progress: Progress) -> tuple[Pseudonyms, _Convert]:
     """Return the pseudonyms for `items`, and a function that converts one of them to an anonymous JSON value."""
+    names = collect_names(items, progress).pseudonyms()
+    return names, struct_converter(names)
+
+
+def collect_names(items: Sequence[Model | Workload], progress: Progress) -> Collected:
+    """Return the names in `items`."""
     collected = Collected()
-    collect = _converter(collected)
+    collect = struct_converter(collected)
     for done, item in enumerate(items, 1):
         collect(item)
         if done % 500 == 0:
             progress("collecting names", done, len(items))
     link_derived_names(collected)
-    names = collected.pseudonyms()
-    return names, _converter(names)
+    return collected
 
 
 def anonymous_finding(finding: Finding) -> Finding:
@@ -43,15 +48,17 @@ def anonymous_finding(finding: Finding) -> Finding:
     return Finding(finding.kind, "the snapshot's source", message, finding.pods, finding.hides_pods)
 
 
-def _converter(names: Names) -> _Convert:
+def struct_converter(names: Names) -> Callable[..., dict[str, Any]]:
+    """Return a function that converts an object to an anonymous JSON value. A part of one needs its kind too."""
     renames = Renames(names)
     trimmer = Trimmer(renames.table(), fallback=renames.fallback)
 
-    def convert(item: Any) -> dict[str, Any]:
+    def convert(item: Any, kind: str = "") -> dict[str, Any]:
         # An omitted namespace means "default", and needs the same pseudonym.
-        if not isinstance(item, Workload) and (namespace := key_of(item)[0]) != item.metadata.namespace:
+        if not (kind or isinstance(item, Workload)) and (namespace := key_of(item)[0]) != item.metadata.namespace:
             item = replace(item, metadata=replace(item.metadata, namespace=namespace))
         renames.begin(item)
+        renames.kind = kind or renames.kind
         return trimmer.value(item)
 
     return convert

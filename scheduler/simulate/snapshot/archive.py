@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, BinaryIO, Final
+from typing import TYPE_CHECKING, Any, BinaryIO, Final, TypeGuard
 
 import msgspec
 from msgspec.structs import replace
@@ -14,8 +14,9 @@ from scheduler.simulate.findings import Finding  # noqa: TC001 - msgspec resolve
 from scheduler.simulate.limits import MAX_UNPACKED_BYTES
 from scheduler.simulate.progress import unseen
 from scheduler.simulate.snapshot.annotation_filter import AnnotationFilter
-from scheduler.simulate.snapshot.anonymize import anonymizer, anonymous_finding
+from scheduler.simulate.snapshot.anonymize import anonymous_finding, collect_names, struct_converter
 from scheduler.simulate.snapshot.custom import select_custom
+from scheduler.simulate.snapshot.described import DescribedPart, DescribedWriter
 from scheduler.simulate.snapshot.devices import without_devices
 from scheduler.simulate.snapshot.packing import pack, unpack
 from scheduler.simulate.snapshot.trimming import Trimmer
@@ -23,10 +24,11 @@ from scheduler.simulate.workloads import API_VERSIONS, Workload
 from scheduler.version import __version__
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
+    from collections.abc import Callable, Iterable, Iterator, Sequence
 
     from scheduler.api.meta import Model
     from scheduler.simulate.progress import Progress
+    from scheduler.simulate.snapshot.described import DescribedInput
     from scheduler.simulate.snapshot.pseudonyms import Pseudonyms
 
 SUFFIX: Final = ".tar.zst"
@@ -76,21 +78,34 @@ def write_snapshot(
     workloads: Iterable[Workload] = (),
     findings: Sequence[Finding] = (),
     keep_annotations: Sequence[str] = (),
+    described: DescribedInput | None = None,
 ) -> tuple[About, Pseudonyms | None]:
     """Write a snapshot, and return its metadata and any pseudonyms. Raises ManifestError if it is too large.
 
     `taken` is an RFC 3339 time. `left_out` maps the plural names of unread kinds to the consequence. `findings` are
     those of reading the input. `keep_annotations` has globs of further keys to save; `anonymize` saves none of them.
+    With `described`, `objects` and `workloads` must not include what its objects expand to.
     """
     objects, left_out = list(objects), left_out or {}
     if anonymize:
         objects, removed = without_devices(objects)
         left_out = left_out | removed
-    custom = select_custom((item for item in objects if isinstance(item, CustomObject)), anonymize=anonymize)
-    items: list[Model | Workload] = [item for item in objects if not isinstance(item, CustomObject)]
-    items += [replace(workload, place="") for workload in workloads]
+    workloads = [replace(workload, place="") for workload in workloads]
+    writer = DescribedWriter(described, workloads, anonymize=anonymize) if described else None
     extra = AnnotationFilter(keep_annotations)
-    names, convert = anonymizer(items, progress) if anonymize else (None, Trimmer(keep_annotation=extra).value)
+    names: Pseudonyms | None = None
+    convert: Callable[[Any], dict[str, Any]] = Trimmer(keep_annotation=extra).value
+    if anonymize:
+        collected = collect_names([*(each for each in objects if not _is_custom(each)), *workloads], progress)
+        names, part = writer.anonymous(collected) if writer else (collected.pseudonyms(), DescribedPart())
+        convert = struct_converter(names)
+    else:
+        part = writer.plain(extra) if writer else DescribedPart()
+    saved = [*objects, *(each for each in workloads if each.key not in part.superseded), *part.expansions]
+    custom = select_custom(filter(_is_custom, saved), anonymize=anonymize)
+    items = [item for item in saved if not _is_custom(item)]
+    findings = [each for each in findings if each not in part.repeated]
+    findings = [*map(anonymous_finding, findings), *part.anonymous_notes()] if anonymize else [*findings, *part.notes]
     lines: dict[str, list[bytes]] = {}
     for done, item in enumerate(items, 1):
         file = _WORKLOADS if isinstance(item, Workload) else f"{resource_of(type(item)).plural}.json"
@@ -100,20 +115,24 @@ def write_snapshot(
     about = About(
         taken=taken,
         anonymized=anonymize,
-        counts={file.removesuffix(".json"): len(each) for file, each in lines.items()} | custom.counts,
+        counts={file.removesuffix(".json"): len(each) for file, each in lines.items()} | custom.counts | part.counts(),
         left_out=left_out | custom.left_out,
         includes_workloads=True,
         includes_devices=True,
-        findings=tuple(map(anonymous_finding, findings) if anonymize else findings),
+        findings=tuple(findings),
         plugin_annotations=tuple(sorted(extra.kept)),
         omitted_annotations=len(extra.omitted),
     )
     files = {_HEAD: msgspec.json.format(msgspec.json.encode(about), indent=2) + b"\n"}
     files |= {file: _list_file(file, each) for file, each in lines.items()}
-    if custom.manifests:
-        files[_CUSTOM] = msgspec.json.encode(custom.manifests)
+    if custom.manifests or part.manifests:
+        files[_CUSTOM] = msgspec.json.encode(part.joined_with(custom.manifests))
     pack(out, files, MOST_BYTES)
     return about, names
+
+
+def _is_custom(item: object) -> TypeGuard[CustomObject]:
+    return isinstance(item, CustomObject)
 
 
 def _list_file(name: str, lines: list[bytes]) -> bytes:
@@ -127,7 +146,7 @@ def read_snapshot(
 ) -> tuple[About, list[tuple[str, Any]]]:
     """Return a snapshot's metadata, and its objects with the location that each was read from.
 
-    Objects of plugin-declared kinds are returned as dicts, and workloads as `Workload`.
+    Objects of plugin-declared and described kinds are returned as dicts, and workloads as `Workload`.
 
     The snapshot is untrusted: unknown file names, links and more than `most_bytes` are rejected, and nothing is written
     to disk. Raises ManifestError, which names `source`.
@@ -176,7 +195,7 @@ def _objects(source: str, name: str, type_: type[Any], content: bytes) -> Iterat
         except DecodeError as exc:
             raise ManifestError(f"{place}: {exc}") from exc
         if isinstance(item, Workload):
-            if item.kind not in API_VERSIONS or not item.name or item.replicas < 0:
+            if (item.kind not in API_VERSIONS and item.role is None) or not item.name or item.replicas < 0:
                 raise ManifestError(f"{place}: a workload needs a known kind, a name, and zero or more replicas")
             item = replace(item, place=place)
         elif not item.metadata.name:

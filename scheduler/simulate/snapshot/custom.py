@@ -37,18 +37,18 @@ def select_custom(objects: Iterable[CustomObject], *, anonymize: bool) -> Custom
         elif key == "secrets.v1":
             part.left_out["secrets"] = "plugins that read them find none"
         else:
-            part.manifests.append(_without_secrets(manifest_of(item)))
+            part.manifests.append(without_secrets(manifest_of(item)))
             part.counts[key] += 1
     return part
 
 
-def _without_secrets(value: Any, field: str = "") -> Any:
+def without_secrets(value: Any, field: str = "") -> Any:
     """Return the JSON value of `field` without manifest copies and the environments and commands of containers."""
     if isinstance(value, list):
-        return [_without_secrets(item, field) for item in value]
+        return [without_secrets(item, field) for item in value]
     if not isinstance(value, dict):
         return value
     if field == "annotations":
         return {key: text for key, text in value.items() if not is_manifest_copy(key, str(text))}
     omitted = _CONTAINER_SECRETS if field in _CONTAINER_LISTS else ("managedFields",)
-    return {key: _without_secrets(item, key) for key, item in value.items() if key not in omitted}
+    return {key: without_secrets(item, key) for key, item in value.items() if key not in omitted}

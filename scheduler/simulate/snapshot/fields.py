@@ -145,6 +145,7 @@ SIMPLE: Final = {
     "RBDVolumeSource.pool": "path",
     "ResourceClaimUse.name": "claimuse",
     "ResourceClaimUse.request": "request",
+    "Role.pod_name": kinds.POD,
     "Volume.name": "volume",
     "VolumeAttachmentSource.persistent_volume_name": "persistentvolume",
     "VolumeAttachmentSpec.node_name": kinds.NODE,

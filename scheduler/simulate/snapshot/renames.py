@@ -134,6 +134,7 @@ class Renames:
             "PodSpec.priority_class_name": lambda _, v: self._priority_class(v),
             "RBDVolumeSource.monitors": lambda _, v: [self._path(each) for each in v],
             "ReplicationControllerSpec.selector": lambda _, v: self._labels(v),
+            "Role.index_labels": lambda _, v: self._index_keys(v),
             "RuntimeScheduling.node_selector": lambda _, v: self._labels(v),
             "ScopeRequirement.values": self._scope_values,
             "ServiceSpec.selector": lambda _, v: self._labels(v),
@@ -226,10 +227,16 @@ class Renames:
 
     def _image(self, image: str) -> str:
         """Rename an image. The pseudonym has a tag, because image names are compared with their tags."""
-        return f"{self._names.name(kinds.IMAGE, normalized_image_name(image))}:1" if image else ""
+        name = self._names.name(kinds.IMAGE, normalized_image_name(image)) if image else ""
+        return name if not name or ":" in name else f"{name}:1"
 
     def _keys(self, keys: tuple[str, ...]) -> list[str]:
         return [self.key(key) for key in keys]
+
+    def _index_keys(self, keys: tuple[str, ...]) -> list[str]:
+        for key in keys:
+            self._names.number(key)
+        return self._keys(keys)
 
     def _labels(self, labels: dict[str, str]) -> dict[str, str]:
         return {self.key(key): self.label_value(key, value) for key, value in labels.items()}
@@ -278,4 +285,4 @@ class Renames:
 
 
 def _kind(kind: str) -> str:
-    return _OF_KIND.get(kind, kind.lower() if kind in allowlist.KINDS else "object")
+    return _OF_KIND.get(kind, kind.lower() if kind in allowlist.KINDS else kinds.OBJECT)

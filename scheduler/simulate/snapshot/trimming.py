@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import cache
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
 import msgspec
@@ -56,8 +57,6 @@ LEFT_OUT: Final = frozenset(
         "ObjectReference.resource_version",
         "OpaqueDeviceConfiguration.parameters",
         "PodCondition.message",
-        "Role.index_labels",  # A snapshot has the described object, and not its roles.
-        "Role.pod_name",
         "StorageClass.parameters",
         "Taint.time_added",
         "VsphereVirtualDiskVolumeSource.storage_policy_id",
@@ -129,6 +128,7 @@ _Step: TypeAlias = "tuple[str, str, Any, bool, Rename | None]"
 """A field's Python name, JSON name, default, whether it holds structs, and its rename rule."""
 
 
+@cache
 def struct_fields(type_: type[msgspec.Struct]) -> tuple[inspect.Field, ...]:
     """Return the descriptions of a struct's fields."""
     description = inspect.type_info(type_)

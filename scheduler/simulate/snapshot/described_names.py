@@ -1,0 +1,112 @@
+"""Chooses pseudonyms under which anonymized objects of described kinds still expand to their anonymized pods.
+
+Operators derive names and labels: the Job "train-workers-0" belongs to the JobSet "train". Instead of knowing each
+rule, this compares the anonymized expansion of an object with the expansion of the anonymized object, and adopts the
+latter's names.
+"""
+
+from __future__ import annotations
+
+import ast
+import re
+from functools import cache
+from typing import TYPE_CHECKING, Any, Final
+
+import msgspec
+
+from scheduler.simulate.kinds.catalog import built_in
+from scheduler.simulate.kinds.expressions import PLACEHOLDER, ExpressionError, parse
+from scheduler.simulate.snapshot import allowlist
+from scheduler.simulate.snapshot.pseudonyms import KEY, NAMESPACE, NODE, OBJECT, POD, VALUE
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Iterator
+
+    from scheduler.simulate.snapshot.pseudonyms import Collected, Names, Pseudonyms
+    from scheduler.simulate.workloads import Workload
+
+_STANDARD: Final = allowlist.WORDS | allowlist.KEYS | allowlist.PRIORITY_CLASSES
+_SIZE: Final = re.compile(r"[0-9.]{1,15}(b|[kmgtp]b?)?", re.IGNORECASE)
+
+
+@cache
+def public_words() -> frozenset[str]:
+    """Return, in lower case, the constants of built-in descriptions: label keys, role names, conditions and so on."""
+    words: set[str] = set()
+    for description in built_in():
+        texts = set(_strings(msgspec.to_builtins(description)))
+        words |= {f"{description.group}/{version}" for version in description.versions} | texts
+        words.update(text.replace("${role}", role.name) for text in texts for role in description.roles)
+        for source in (source for text in texts for source in PLACEHOLDER.findall(text) or [text]):
+            try:
+                nodes = list(ast.walk(parse(source)))
+            except ExpressionError:
+                continue  # plain text
+            words.update(node.value for node in nodes if isinstance(node, ast.Constant) and isinstance(node.value, str))
+            words.update(node.attr for node in nodes if isinstance(node, ast.Attribute))
+    return frozenset(word.lower() for word in words)
+
+
+def _strings(value: Any) -> Iterator[str]:
+    if isinstance(value, str):
+        yield value
+    elif isinstance(value, dict | list | tuple):
+        for item in (*value, *value.values()) if isinstance(value, dict) else value:
+            yield from _strings(item)
+
+
+def renamer(names: Names) -> Callable[[str, bool], str]:
+    """Return the rule for strings of unknown type. They share their pseudonyms with the names of custom objects."""
+
+    def rename(text: str, numeric: bool) -> str:
+        return text if text in _STANDARD or (numeric and _SIZE.fullmatch(text.strip())) else names.name(OBJECT, text)
+
+    return rename
+
+
+def keep_public_names(names: Collected, public: frozenset[str]) -> None:
+    """Leave unchanged the names that descriptions compare with or write, and that `renamer` leaves unchanged."""
+    for kind in (KEY, VALUE, OBJECT, "container", "word"):
+        for real in names.of_kind(kind):
+            if real.lower() in public or (kind == OBJECT and real in _STANDARD):
+                names.made_of(kind, real, ("", real))
+
+
+def link_numbered_pods(names: Collected, workloads: Iterable[Workload]) -> None:
+    """Make the pods of numbered roles keep their index after the pseudonym of their stem."""
+    stems = {each.role.pod_name for each in workloads if each.role is not None and each.role.numbered}
+    for name in names.of_kind(POD) if stems else ():
+        stem, _, index = name.rpartition("-")
+        if stem in stems and index.isdecimal():
+            names.made_of(POD, name, (POD, stem), ("", f"-{index}"))
+
+
+def adopt_derived_names(names: Collected, current: Pseudonyms, pairs: Iterable[tuple[Any, Any]]) -> bool:
+    """Replace each pseudonym in a pair's first JSON value by the string at its place in the second.
+
+    Return whether any changed. Two names never get the same pseudonym.
+    """
+    by_kind = current.by_kind()
+    taken = {(kind, pseudonym) for kind, table in by_kind.items() for pseudonym in table.values()}
+    owners: dict[str, list[tuple[str, str]]] = {}
+    for kind, table in by_kind.items():
+        for real, pseudonym in table.items() if kind not in (NODE, NAMESPACE) else ():
+            owners.setdefault(f"{pseudonym}:1" if kind == "image" else pseudonym, []).append((kind, real))
+    changed = False
+    for pseudonym, derived in (each for pair in pairs for each in _differences(*pair)):
+        for kind, real in owners.pop(pseudonym, ()):
+            if derived and (kind, derived) not in taken:
+                taken.add((kind, derived))
+                names.made_of(kind, real, ("", derived))
+                changed = True
+    return changed
+
+
+def _differences(first: Any, second: Any) -> Iterator[tuple[str, str]]:
+    if isinstance(first, str) and isinstance(second, str):
+        if first != second:
+            yield first, second
+    elif type(first) is type(second) and isinstance(first, dict | list | tuple) and len(first) == len(second):
+        is_map = isinstance(first, dict)
+        for pair in zip(first.items(), second.items(), strict=True) if is_map else zip(first, second, strict=True):  # type: ignore[union-attr]
+            yield from _differences(*pair)
