@@ -40,6 +40,8 @@ spec:
       name: ${metadata.name}-${hash}
     spec:
       selector: ${selector}
+  scale:
+  - field: spec.replicas
   findings:
   - when: spec.paused and not stored and not status.replicas
     message: a new Rollout starts no pods while it is paused; it is simulated as resumed
