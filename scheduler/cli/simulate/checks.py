@@ -132,7 +132,7 @@ class Checks:
         skipped = _skipped_new_pods(simulation.foreign, manifests)
         failures = Failures.of(decisions, [*manifests.findings, *skipped, *simulation.all_findings])
         assumed = [each.title for each in manifests.workloads.values() if not each.stored]
-        assumed += [finding.subject for finding in manifests.findings]
+        assumed += [finding.subject for finding in manifests.findings if finding.hides_pods]
         if failures.subjects and assumed:
             setting.manifests.notes.append(
                 f"Assumed to exist before the change: {abbreviated(assumed)}. Pass new manifests in their own -f."

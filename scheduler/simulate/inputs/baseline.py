@@ -96,7 +96,8 @@ def _owners(entries: Sequence[Entry]) -> set[tuple[str, str, str]]:
         if isinstance(pod, Pod) and (owner := controller_of(pod.metadata)) is not None:
             key: tuple[str, str, str] | None = (owner.kind, pod.metadata.namespace or "default", owner.name)
             if owner.kind == REPLICA_SET:  # the input may lack the ReplicaSet
-                found.add((DEPLOYMENT, pod.metadata.namespace or "default", owner.name.rpartition("-")[0]))
+                name = owner.name.rpartition("-")[0]
+                found.update((kind, pod.metadata.namespace or "default", name) for kind in (DEPLOYMENT, "Rollout"))
             while key is not None and key not in found:
                 found.add(key)
                 key = parents.get(key)

@@ -18,7 +18,7 @@ from scheduler.simulate.inputs.baseline import CLUSTER, Baseline
 from scheduler.simulate.inputs.decoding import decode_declared
 from scheduler.simulate.inputs.described import decode_generated, manifest_findings, unread_finding
 from scheduler.simulate.inputs.directories import KUSTOMIZATION
-from scheduler.simulate.inputs.history import History
+from scheduler.simulate.inputs.history import History, identity_of
 from scheduler.simulate.inputs.kueue import kueue_findings
 from scheduler.simulate.inputs.unknown_kinds import effect_of, unknown_kind_findings
 from scheduler.simulate.kinds.description import is_description
@@ -174,7 +174,7 @@ class Manifests:
         old = self.custom.objects.get(document.key)
         if old is not None and document.stored and not old.stored:
             message = f"its manifest is overridden by the dump in {self._input}; pass the dump first"
-            self.findings.append(Finding(FindingKind.NOT_SIMULATED, f"{document.key[1]} {'/'.join(key[1:])}", message))
+            self.findings.append(self.history.not_simulated(identity_of(document.value), message))
         self.custom.add(document)
 
     def _expand(self) -> None:

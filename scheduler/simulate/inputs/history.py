@@ -43,9 +43,11 @@ class History:
         key = identity_of(value)
         old = self._latest.get(key)
         if old is not None and _restates(old, value):
+            if _is_stored(value) and not _is_stored(old):
+                self._changed_by.pop(key, None)  # the dump comes after the manifest
             return
         self._latest[key] = value
-        if old is not None or not mapping_at(value, "metadata").get("creationTimestamp"):
+        if old is not None or not _is_stored(value):
             self._changed_by[key] = source
 
     def add_first(self, source: str, value: dict[str, Any]) -> None:
@@ -103,6 +105,10 @@ def mapping_at(value: Any, *path: str) -> dict[str, Any]:
 def content_of(value: dict[str, Any]) -> dict[str, Any]:
     """Return a document's `spec` and any other fields that its author wrote, without the metadata."""
     return {key: item for key, item in value.items() if key not in ("apiVersion", "kind", "metadata", "status")}
+
+
+def _is_stored(value: dict[str, Any]) -> bool:
+    return bool(mapping_at(value, "metadata").get("creationTimestamp"))
 
 
 def _restates(old: dict[str, Any], new: dict[str, Any]) -> bool:

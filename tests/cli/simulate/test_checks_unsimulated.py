@@ -33,6 +33,11 @@ def volcano_job(scheduler: str = "volcano", **metadata: Any) -> Json:
     return document("batch.volcano.sh/v1alpha1", "Job", spec, **metadata)
 
 
+def job_set(replicas: int = 1, *, suspend: bool = False, **metadata: Any) -> Json:
+    jobs = [{"name": "w", "replicas": replicas, "template": {"spec": {"template": TEMPLATE}}}]
+    return document("jobset.x-k8s.io/v1alpha2", "JobSet", {"suspend": suspend, "replicatedJobs": jobs}, **metadata)
+
+
 def inputs(run: Run, before: list[Json], change: list[Json]) -> list[str]:
     cluster = "\n---\n".join([small_cluster(), *map(json.dumps, before)])
     other = document("v1", "Service", {})
@@ -99,6 +104,7 @@ DEFAULT_QUEUE = document("kueue.x-k8s.io/v1beta2", "LocalQueue", {"clusterQueue"
         (document("apps/v1", "Deployment", {"replicas": 2}), "no pod template"),
         (job({"suspend": True}, **QUEUED), "Kueue holds it"),
         (CRON_JOB, "Kueue holds it"),
+        (job_set(suspend=True, **QUEUED), "Kueue holds it"),
     ],
 )
 def test_other_unsimulated_templates_fail_only_when_new(run: Run, item: Json, message: str) -> None:
@@ -118,6 +124,34 @@ def test_a_volcano_job_of_another_scheduler_fails_only_when_new(run: Run) -> Non
     assert verdicts(run, [volcano_job("other", **STORED)], [], *conf) == [0, 0]
 
 
+def test_a_replica_set_without_its_deployment_fails_only_if_it_lacks_more_pods(run: Run) -> None:
+    owner = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "gone", "uid": "u", "controller": True}
+    old, new = (
+        document("apps/v1", "ReplicaSet", {"replicas": count, "template": SERVING}, ownerReferences=[owner], **stamp)
+        for count, stamp in ((1, STORED), (2, {}))
+    )
+    assert verdicts(run, [old], []) == [1, 0]
+    assert verdicts(run, [old], [new]) == [1, 1]
+
+
+def test_a_cron_job_whose_next_job_exists_fails(run: Run) -> None:
+    cron_job = document("batch/v1", "CronJob", {"jobTemplate": {"spec": job()["spec"]}})
+    assert verdicts(run, [], [cron_job]) == [0, 0]
+    assert verdicts(run, [job(name="a-next", **STORED)], [cron_job]) == [1, 1]
+
+
+def test_a_terminating_pod_fails_only_if_its_stateful_set_changes(run: Run) -> None:
+    owner = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "a", "uid": "u", "controller": True}
+    spec, metadata = SERVING["spec"] | {"nodeName": "n2"}, {"deletionTimestamp": "2025-01-02T00:00:00Z", **STORED}
+    before = [
+        document("apps/v1", "StatefulSet", {"template": SERVING}, uid="u", **STORED),
+        document("v1", "Pod", spec, "a-0", ownerReferences=[owner], **metadata),
+    ]
+    changed = document("apps/v1", "StatefulSet", {"template": {"spec": TEMPLATE["spec"] | {"restartPolicy": "Always"}}})
+    assert verdicts(run, before, []) == [0, 0]
+    assert verdicts(run, before, [changed]) == [1, 1]
+
+
 def test_pods_without_a_profile_fail_only_when_new(run: Run) -> None:
     config = ["--config", run.write("config", CONFIG)]
     waiting = document("v1", "Pod", SERVING["spec"], "old", **STORED) | {"status": {"phase": "Pending"}}
@@ -130,6 +164,8 @@ def test_a_manifest_that_a_dump_overrides_fails_if_it_differs(run: Run) -> None:
     for replicas, status in ((1, 0), (2, 1)):
         dump = run.write("dump", json.dumps(job({"parallelism": replicas}, **STORED)))
         assert run(*inputs(run, [], [job({"parallelism": 1})]), "-f", dump, "--fail-on", "new-pending") == status
+        dump = run.write("dump", json.dumps(job_set(replicas, **STORED)))
+        assert run(*inputs(run, [], [job_set()]), "-f", dump, "--fail-on", "new-pending") == status
 
 
 @pytest.mark.parametrize(
@@ -143,6 +179,9 @@ def test_a_manifest_that_a_dump_overrides_fails_if_it_differs(run: Run) -> None:
         ([], job({"suspend": True}, **QUEUED, **STORED), True),
         ([], job(**QUEUED, **STORED), False),
         ([], job(), False),
+        ([], job_set(**QUEUED), True),
+        ([], job_set(**QUEUED, **STORED), False),
+        ([DEFAULT_QUEUE], job_set(), True),
         ([], document("apps/v1", "DaemonSet", {"template": SERVING}, **QUEUED), False),
         ([], document("v1", "ConfigMap", {}, "b", **QUEUED), False),
         ([DEFAULT_QUEUE], job(), True),

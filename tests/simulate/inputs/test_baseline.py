@@ -53,6 +53,12 @@ DUMP = [
     *stateful_set("db", 5, 2, ["n2"]),  # its second pod has never fitted
     stored("apps/v1", "Deployment", "huge", spec={"template": HUGE}),
     stored("v1", "Pod", "waiting", spec=HUGE["spec"], status={"phase": "Pending"}),
+    stored(
+        "argoproj.io/v1alpha1",
+        "Rollout",
+        "canary",
+        spec={"selector": {"matchLabels": {"app": "huge"}}, "template": HUGE},
+    ),
     stored("example.com/v1", "Fleet", "old", spec={"template": HUGE}),
     stored("scheduling.volcano.sh/v1beta1", "Queue", "default", spec={"weight": 1}, status={"running": 1}),
     stored(
