@@ -159,3 +159,14 @@ async def test_long_lists_expand_and_names_stay_text(browser, tmp_path):
         assert all("onerror" in text for text in await texts(page, ".summary :is(li, tbody th)"))
         assert await page.locator("main :is(img, script)").count() == 0
         assert await page.evaluate("window.hacked === undefined")
+
+
+async def test_a_lost_pod_counts_once_and_its_page_says_why(browser, tmp_path):
+    bare = {**RUNNING, "metadata": {"name": "bare"}}
+    async with shown(browser, await asyncio.to_thread(simulate, tmp_path, [bare], "--drain", "n1")) as page:
+        assert await texts(page, ".failures .badge") == ["✕ LostPod"]
+        assert (await texts(page, ".figure-box"))[0] == "1 failure"
+        await page.evaluate("location.hash = '#/pod/default/bare'")
+        await page.until("document.querySelector('.message')")
+        assert await texts(page, ".title .badge") == ["✕ Lost"]
+        assert "nothing recreates it" in await page.text(".message")

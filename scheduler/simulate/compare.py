@@ -105,10 +105,12 @@ async def compare(
     make: tuple[Make, Make],
     told: Told,
     finished: Callable[[int, Simulation, Sequence[PodDecision]], None] = lambda *_: None,
+    *,
+    reasons: bool = True,
 ) -> Comparison:
     """Place the pods on both sides. If results differ, A is run again to record its reasons.
 
-    `finished` receives each side's index, simulation and decisions.
+    `finished` receives each side's index, simulation and decisions. Without `reasons`, no scores are recorded.
     """
     first = make[0](None)
     before = await first.run(lambda done, total: told(names[0], done, total))
@@ -117,7 +119,7 @@ async def compare(
     finished(0, first, before)
     del first
     verdicts_b = _VerdictRecorder({decision.pod: decision.node for decision in before})
-    second = make[1](verdicts_b)
+    second = make[1](verdicts_b if reasons else None)
     after = await second.run(lambda done, total: told(names[1], done, total))
     b = _side(names[1], after, second)
     places.append(_places(after, second))
@@ -129,7 +131,7 @@ async def compare(
     verdicts_a = _VerdictRecorder(
         {pod: place.node if (place := places[1].get(pod)) is not None else None for pod in moved}
     )
-    if moved:
+    if moved and reasons:
         await make[0](verdicts_a).run(lambda done, total: told(f"{names[0]}, again to record reasons", done, total))
     empty = Verdicts()
     return Comparison(

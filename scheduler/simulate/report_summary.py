@@ -10,7 +10,7 @@ import msgspec
 from scheduler.simulate.failures import Failures
 from scheduler.simulate.findings import Finding, FindingKind
 from scheduler.simulate.outcomes import WorkloadOutcome  # noqa: TC001 - msgspec resolves annotations at run time
-from scheduler.simulate.verdict import Verdict, short_workloads
+from scheduler.simulate.verdict import Verdict, pods_without_finding, short_workloads
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -50,7 +50,7 @@ def summarize(
 ) -> ReportSummary:
     """Sort a result into the report's sections. `verdict` defaults to one without checks."""
     failures = Failures.of(decisions, findings)
-    failed = set(failures.pods)
+    failed = set(pods_without_finding(failures))
     groups: dict[tuple[str, str], list[str]] = {}
     for decision in decisions:
         if decision.pod in failed:

@@ -59,13 +59,19 @@ class Verdict(msgspec.Struct, frozen=True):
 
 def describe(failures: Sequence[Failures]) -> str:
     """Return the failures in one line, grouped by kind, or "" if there are none."""
-    pods = list(dict.fromkeys(pod for side in failures for pod in side.pods))
+    pods = list(dict.fromkeys(pod for side in failures for pod in pods_without_finding(side)))
     subjects: dict[FindingKind, dict[str, None]] = {}
     for finding in (finding for side in failures for finding in side.findings):
         subjects.setdefault(finding.kind, {})[finding.subject or "the input"] = None
     parts = [f"{counted(len(pods), 'pod')} without a node ({abbreviated(pods)})"] if pods else []
     parts += [f"{label(kind)} ({abbreviated(list(names))})" for kind, names in subjects.items()]
     return "; ".join(parts)
+
+
+def pods_without_finding(failures: Failures) -> list[str]:
+    """Return the failed pods, except those that a finding of their own already reports, such as lost ones."""
+    reported = {finding.subject for finding in failures.findings}
+    return [pod for pod in failures.pods if f"Pod {pod}" not in reported]
 
 
 def label(kind: FindingKind) -> str:

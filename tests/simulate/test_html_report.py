@@ -7,6 +7,7 @@ import json
 import re
 
 import pytest
+from msgspec.structs import replace
 
 from scheduler.plugins.registry import IN_TREE
 from scheduler.simulate.html_report import Report
@@ -135,3 +136,13 @@ def test_keeps_the_attempts_of_a_pending_pod_that_a_rollout_deleted():
         ("Unknown", "Unschedulable"),
         ("Scheduled", "Scheduled"),
     }
+
+
+@pytest.mark.parametrize("status", ["Lost", "Evicted", "NotCreated", "Deleted"])
+async def test_an_attempt_that_bound_a_pod_stays_scheduled_after_its_removal(status):
+    made = Report()
+    run = simulation(node("n1"), pod("a"), details=True, observe=made.add)
+    [placed] = await run.run()
+    found, _ = shown(made.document(run, [replace(placed, node=None, status=status, message="gone")]))
+    assert [(item["result"], item["node"]) for item in found["decisions"]["items"]] == [("Scheduled", "n1")]
+    assert (found["pods/default/a"]["state"], found["pods/default/a"]["message"]) == (status, "gone")

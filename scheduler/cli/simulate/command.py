@@ -192,6 +192,7 @@ def _run_comparison(
 ) -> tuple[Callable[[], None], Verdict]:
     """Compare the pods' outcomes on two sides. Return a function that prints the result, and the verdict."""
     from scheduler.cli.simulate.comparisons import print_comparison
+    from scheduler.cli.simulate.output import COMPACT_JSON
     from scheduler.simulate.compare import compare
 
     namespace = setting.namespace
@@ -202,6 +203,7 @@ def _run_comparison(
             make,
             lambda side, done, total: progress(f"scheduling ({side})", done, total),
             lambda side, simulation, decisions: checks.add(make[side].world, simulation, decisions),
+            reasons=namespace.output != COMPACT_JSON,
         )
     )
     verdict = _verdict(setting, checks, checks.results(moved=len(comparison.moved)))

@@ -72,6 +72,8 @@ def _summary(comparison: Comparison) -> Grid:
     ]
     if a.gated or b.gated:
         rows.append(("gated", str(a.gated), str(b.gated)))
+    if a.lost or b.lost:
+        rows.append(("lost", str(a.lost), str(b.lost)))
     if a.evicted or b.evicted:
         rows.append(("evicted", str(a.evicted), str(b.evicted)))
     nodes = [f"{side.balance.in_use}, {side.balance.empty}" for side in (a, b)]

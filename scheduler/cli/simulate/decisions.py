@@ -11,7 +11,7 @@ from scheduler.cli.simulate.decisions_json import compact_texts, json_texts
 from scheduler.cli.simulate.findings import preamble
 from scheduler.explain.text import table, whynot
 from scheduler.explain.text.grid import Grid, Part, Styled, show
-from scheduler.simulate.decisions import GATED, SCHEDULED
+from scheduler.simulate.decisions import DELETED, GATED, SCHEDULED
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -77,7 +77,7 @@ def print_changes(changes: Sequence[str], stream: TextIO) -> None:
 
 def print_table(decisions: Sequence[PodDecision], stream: TextIO, *, wide: bool = False) -> None:
     """Print one row per pod, failures last. `wide` adds devices and scores, or rejection reasons and suggestions."""
-    decisions = sorted(decisions, key=lambda decision: decision.status not in (SCHEDULED, GATED))
+    decisions = sorted(decisions, key=lambda decision: decision.status not in (SCHEDULED, GATED, DELETED))
     rows = [(d.pod, d.node or "-", d.status, _message(d)) for d in decisions]
     parts: list[Part] = [table.placements(rows)]
     for decision in decisions if wide else ():

@@ -17,6 +17,7 @@ if TYPE_CHECKING:
 STATUS_STYLES: Final = {
     "Scheduled": "green",
     "Gated": "cyan",
+    "Deleted": "dim",
     **dict.fromkeys(("Unschedulable", "Pipelined", "Evicted"), "yellow"),
     **dict.fromkeys(("Error", "NotCreated", "NotStarted", "Lost"), "red"),
 }

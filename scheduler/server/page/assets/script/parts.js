@@ -11,6 +11,7 @@ const RESULTS = {
   Gated: ["◌", "quiet"],
   Pending: ["▲", "warn"],
   Unknown: ["?", "quiet"],
+  Deleted: ["◌", "quiet"],
   Evicted: ["▲", "warn"],
   Lost: ["✕", "bad"],
   NotCreated: ["✕", "bad"],

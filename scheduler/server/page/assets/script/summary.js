@@ -21,10 +21,9 @@ export function summaryParts(summary) {
   ];
 }
 
-/** Counts the failures: each finding, and each pod without a node. A lost pod has both, and counts once. */
+/** Counts the failures: each finding, and each other pod without a node. */
 function failureCount({ failures, failedPods: groups }) {
-  const subjects = new Set(failures.map(({ subject }) => subject));
-  return failures.length + groups.flatMap(({ pods }) => pods).filter((pod) => !subjects.has(`Pod ${pod}`)).length;
+  return groups.reduce((sum, { pods }) => sum + pods.length, failures.length);
 }
 
 function headline(summary) {
