@@ -77,7 +77,8 @@ class Role(msgspec.Struct, frozen=True):
     """What sets a role of a described kind apart from a ReplicaSet.
 
     `controller` owns its pods, and `is_direct` is whether that is the described object. `pod_name` is the stem of the
-    pods' names. `numbered` pods end in their index, which is also the value of their `index_labels`.
+    pods' names. `numbered` pods end in their index, which is also the value of their `index_labels`. With
+    `restarts_group`, the eviction of one pod deletes those of all roles with the same `restart_group`.
     """
 
     controller: OwnerReference
@@ -86,6 +87,8 @@ class Role(msgspec.Struct, frozen=True):
     numbered: bool = False
     index_labels: tuple[str, ...] = ()
     recreates: bool = True
+    restart_group: str = ""
+    restarts_group: bool = False
 
 
 class _Template(msgspec.Struct, frozen=True, rename="camel"):
@@ -212,6 +215,8 @@ class Workload(msgspec.Struct, frozen=True):
     """Set if this is a role of a described kind. Its name is then NAME:ROLE, and `selector` finds its pods."""
     backoff_limit: _Count | None = None
     """How many failed pods a Job tolerates, or None if evictions do not count toward that."""
+    after: WorkloadKey | None = None
+    """The role whose pods must run before this workload's are created."""
 
     @property
     def key(self) -> WorkloadKey:

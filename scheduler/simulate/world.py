@@ -78,7 +78,7 @@ class World:
     - `removed`: the pods that were evicted or lost their node. A replacement has the same key.
     - `job_disruptions`: the number of such removals, by Job.
     - `rollouts`: the workloads whose controllers would replace outdated pods.
-    - `waits_for`: for a new pod of an OrderedReady StatefulSet, the pending pod that must run first.
+    - `waits_for`: for a new pod of an OrderedReady StatefulSet or an ordered role, the pending pod that must run first.
     """
 
     def __init__(self, objects: Iterable[Model], workloads: Iterable[Workload] = (), *, now: float = 0.0) -> None:

@@ -53,6 +53,11 @@ class Controller:
         """Whether an evicted pod gets a replacement."""
         return not self.workload.deleting
 
+    @property
+    def loses_pods(self) -> bool:
+        """Whether the workload needs an evicted pod, but does not replace it."""
+        return False
+
     def pods(self) -> list[Pod]:
         """Return the workload's pods that are neither finished nor terminating."""
         return [pod for pod in self._ownership.pods(self.workload.key) if not is_terminating(pod)]

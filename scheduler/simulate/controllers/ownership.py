@@ -95,6 +95,17 @@ class Ownership:
         """Return a workload's unfinished pods, including terminating ones."""
         return list(self._pods.get(key, {}).values())
 
+    def restarted_with(self, pod: Pod) -> list[Pod]:
+        """Return the other bound pods that an operator deletes and recreates when this one is evicted."""
+        workload = self.workload_of(pod)
+        role = workload.role if workload is not None and not workload.deleting else None
+        if role is None or not (role.restarts_group and role.recreates) or is_terminating(pod):
+            return []
+        pods = (each for key in self._roles.restart_group(role.restart_group) for each in self.pods(key))
+        return [
+            each for each in pods if each.spec.node_name and key_of(each) != key_of(pod) and not is_terminating(each)
+        ]
+
     def has_had_pods(self, key: WorkloadKey) -> bool:
         """Return whether a workload has or had an unfinished pod."""
         return key in self._pods

@@ -26,10 +26,13 @@ from scheduler.simulate.workloads import (
     STATEFUL_SET,
     Workload,
 )
-from scheduler.simulate.world import ChangeError, World
+from scheduler.simulate.world import ChangeError, World, key_of
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
+
+    from scheduler.api.objects import Pod
+    from scheduler.simulate.workloads import WorkloadKey
 
 _CONTROLLERS: Final[dict[str, type[Controller]]] = {
     DEPLOYMENT: DeploymentController,
@@ -71,6 +74,7 @@ def reconcile(world: World) -> list[str]:
         findings += controller.findings
         if (after := len(controller.pods())) != before:
             notes.append(_describe(controller.workload, before, after))
+    _order_roles(world, controllers)
     retry_claims(world)
     world.findings[:] = [*(each for each in world.findings if each not in ownership.findings), *findings]
     ownership.findings = set(findings)
@@ -94,6 +98,19 @@ def check_limits(world: World, controllers: Iterable[Controller]) -> None:
             )
         if problem:
             raise ChangeError(": ".join(filter(None, (workload.place, workload.title, problem))))
+
+
+def _order_roles(world: World, controllers: Iterable[Controller]) -> None:
+    """Make the new pods of a role wait for the last pending pod of the role that it comes after."""
+    ownership = world.index(Ownership)
+    last: dict[WorkloadKey, list[Pod]] = {}
+    for controller in controllers:
+        if (key := controller.workload.after) is None:
+            continue
+        if key not in last:
+            last[key] = [pod for pod in ownership.pods(key) if not (pod.spec.node_name or is_terminating(pod))][-1:]
+        new = [pod for pod in controller.pods() if not (pod.metadata.creation_timestamp or pod.spec.node_name)]
+        world.waits_for |= {key_of(pod): key_of(before) for before in last[key] for pod in new}
 
 
 def _manages_pods(ownership: Ownership, workload: Workload) -> bool:

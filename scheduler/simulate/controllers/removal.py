@@ -33,6 +33,11 @@ def drained_from(pod: Pod) -> str:
     return f"evicted by the drain of {pod.spec.node_name}{force}"
 
 
+def restarted_by(pod: Pod) -> str:
+    """Return the cause of a removal by an operator that restarts a group of pods."""
+    return f"deleted by its operator after the loss of {pod.metadata.name}"
+
+
 class Owners:
     """Finds the controllers of a world's pods. Use one instance for one batch of removals."""
 
@@ -51,6 +56,10 @@ class Owners:
         if workload.key not in self._controllers:
             self._controllers[workload.key] = controller_for(self._world, workload)
         return self._controllers[workload.key]
+
+    def restarted_with(self, pod: Pod) -> list[Pod]:
+        """Return the other bound pods that an operator deletes and recreates when this one is removed."""
+        return self._world.index(Ownership).restarted_with(pod)
 
     def title_of(self, pod: Pod) -> str:
         """Return the display name of the pod's workload or owner, or else its own."""
@@ -77,7 +86,7 @@ class Owners:
                 self._world.job_disruptions[controller.workload.key] += 1
         if controller is None:
             return self._on_its_node(pod, renamed(pod, pod.metadata.name, self._world.uid()))
-        if not (controller.replaces_pods and self._is_eligible(pod, controller)):
+        if not ((controller.replaces_pods or controller.loses_pods) and self._is_eligible(pod, controller)):
             return None
         return self._on_its_node(pod, controller.replacement(pod))
 
@@ -86,6 +95,8 @@ class Owners:
         owner = controller_of(pod.metadata)
         if owner is None and MIRROR not in pod.metadata.annotations:
             return "it has no controller, so nothing recreates it"
+        if controller is not None and controller.loses_pods:
+            return "its operator does not recreate it"
         if controller is None and owner is not None and owner.kind not in (*API_VERSIONS, "Node"):
             message = "its controller is not simulated; an identical pod is assumed to replace each evicted one"
             not_simulated(self._world, self.title_of(pod), message)

@@ -35,6 +35,11 @@ class RoleController(Controller):
         wants_pods = self.workload.replicas > 0 or self.workload.stored
         return super().replaces_pods and self._role.recreates and wants_pods
 
+    @property
+    def loses_pods(self) -> bool:
+        """Whether the workload needs an evicted pod, but does not replace it."""
+        return not (self._role.recreates or self.workload.deleting)
+
     def missing(self) -> Sequence[Slot]:
         """Return the slots that need a pod. A role that does not recreate pods gets them only once."""
         is_spent = not self._role.recreates and self._ownership.has_had_pods(self.workload.key)

@@ -37,6 +37,11 @@ class RoleIndex:
     def __init__(self) -> None:
         self._label_keys: dict[tuple[str, str, str], dict[tuple[str, ...], None]] = defaultdict(dict)
         self._roles: dict[tuple[object, ...], dict[WorkloadKey, Workload]] = defaultdict(dict)
+        self._restart_groups: dict[str, list[WorkloadKey]] = defaultdict(list)
+
+    def restart_group(self, name: str) -> list[WorkloadKey]:
+        """Return the roles that restart together."""
+        return self._restart_groups.get(name, [])
 
     def add(self, workload: Workload) -> None:
         """Add a workload if it is a role."""
@@ -45,6 +50,8 @@ class RoleIndex:
             labels = workload.selector.match_labels if workload.selector else {}
             self._label_keys[owner][tuple(labels)] = None
             self._roles[owner, tuple(labels), tuple(labels.values())][workload.key] = workload
+            if role.restart_group:
+                self._restart_groups[role.restart_group].append(workload.key)
 
     def find(self, pod: Pod, controller: OwnerReference) -> WorkloadKey | None:
         """Return the key of the pod's role, or None."""

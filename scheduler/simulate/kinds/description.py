@@ -94,8 +94,10 @@ def _role_problem(role: RoleRule, *, is_alone: bool) -> str:
     if role.template is None and not role.patches:
         return "needs `template`, the path of its pod template"
     if role.job is not None:
-        extra = role.owner or role.pod_name or role.selector or role.claims or role.first_index is not None
-        return "a role with `job` cannot have owner, podName, firstIndex, selector or claims" if extra else ""
+        extra = (role.owner, role.pod_name, role.first_index is not None, role.selector, role.claims, role.restart)
+        if any(extra) or role.recreates is not True:
+            return "a role with `job` cannot have owner, podName, firstIndex, selector, claims, recreates or restart"
+        return ""
     if not (is_only or role.name):
         return "needs `name`, because the kind has several roles"
     if not (role.labels or role.selector) and (role.owner or not is_only):

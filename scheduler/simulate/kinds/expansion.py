@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from scheduler.simulate.findings import Finding, FindingKind
 from scheduler.simulate.kinds.expressions import ExpressionError, assign, evaluate, render, text
 from scheduler.simulate.kinds.gangs import form_gangs
-from scheduler.simulate.kinds.roles import build_role, repetitions, role_scopes, with_variables
+from scheduler.simulate.kinds.roles import build_role, link_roles, repetitions, role_scopes, with_variables
 from scheduler.simulate.limits import MAX_ROLES, over_limit
 
 if TYPE_CHECKING:
@@ -90,6 +90,7 @@ def expand(
     scopes = role_scopes(description, scope)
     context.reserve(len(scopes))
     roles = [build_role(description, document, rule, inner) for rule, inner in scopes]
+    link_roles(roles)
     if not (result.ended or result.suspended):
         result.objects += form_gangs(description.gangs, document, roles, context.pods)
         hiding = "" if document.stored else "HidesPods"  # A dump has the pods of its objects.

@@ -136,6 +136,12 @@ class _Walker:
         with _at(place):
             self._test(scope, role.in_gang)
             self._render(scope, [role.labels, role.pod_name, role.owner and role.owner.name])
+            if role.after is not None:
+                self._test(scope, role.after.when)
+                self._render(scope, role.after.role)
+            if role.restart is not None:
+                self._test(scope, role.restart.when)
+                self._render(scope, role.restart.group)
             if role.job is not None:
                 self._render(scope, role.job.name)
                 self._read(scope, role.job.completions, role.job.indexed)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from graphlib import CycleError, TopologicalSorter
 from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
@@ -15,7 +16,7 @@ from scheduler.simulate.limits import MAX_ROLES, over_limit
 from scheduler.simulate.workloads import JOB, REPLICA_SET, Role, Workload, workload_of
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Mapping
+    from collections.abc import Iterable, Iterator, Mapping, Sequence
 
     from scheduler.simulate.kinds.documents import Document
     from scheduler.simulate.kinds.expressions import Scope
@@ -98,6 +99,18 @@ def build_role(description: Description, document: Document, rule: RoleRule, sco
     return RoleInstance(rule, scope, template, workload)
 
 
+def link_roles(roles: Sequence[RoleInstance]) -> None:
+    """Set `after` in the roles' workloads. Of several roles with one name, the last counts. Raises ExpressionError."""
+    keys = {each.scope["role"]: each.workload.key for each in roles}
+    for each in roles:
+        if (rule := each.rule.after) is not None and evaluate(rule.when, each.scope):
+            each.workload = replace(each.workload, after=keys.get(text(rule.role, each.scope)))
+    try:
+        TopologicalSorter({each.workload.key: [each.workload.after] for each in roles if each.workload.after}).prepare()
+    except CycleError as exc:
+        raise ExpressionError(f"its roles wait for each other: {', '.join(key[2] for key in exc.args[1])}") from exc
+
+
 def with_template(instance: RoleInstance, document: Document, template: dict[str, Any]) -> Workload:
     """Return a role's workload with another pod template."""
     decoded = _decode(document, REPLICA_SET, document.metadata.name, {"template": template}, instance.scope["role"])
@@ -132,6 +145,8 @@ def _role_workload(
         numbered=rule.first_index is not None,
         index_labels=rule.index_labels,
         recreates=bool(evaluate(rule.recreates, scope)),
+        restart_group="" if rule.restart is None else "/".join((*document.key, text(rule.restart.group, scope))),
+        restarts_group=rule.restart is not None and bool(evaluate(rule.restart.when, scope)),
     )
     return replace(
         workload,

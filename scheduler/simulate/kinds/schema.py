@@ -54,6 +54,20 @@ class JobRule(_Section, frozen=True, kw_only=True):
     indexed: Expression = False
 
 
+class AfterRule(_Section, frozen=True, kw_only=True):
+    """The role whose pods must run before another's are created, if `when` holds."""
+
+    role: Text
+    when: Expression = True
+
+
+class RestartRule(_Section, frozen=True, kw_only=True):
+    """The group of roles that a role restarts with. `when` is whether evicting one of its own pods restarts them."""
+
+    group: Text = ""
+    when: Expression = True
+
+
 class RoleRule(Repeated, frozen=True, kw_only=True):
     """A set of pods with one template."""
 
@@ -71,7 +85,9 @@ class RoleRule(Repeated, frozen=True, kw_only=True):
     claims: str | None = None
     owner: Owner | None = None
     job: JobRule | None = None
+    after: AfterRule | None = None
     recreates: Expression = True
+    restart: RestartRule | None = None
     in_gang: Expression = True
     min_available: Expression = None
 

@@ -10,9 +10,10 @@ from msgspec.structs import replace
 from scheduler.api.objects import Pod
 from scheduler.simulate.admission.create import try_create
 from scheduler.simulate.admission.errors import Rejection
-from scheduler.simulate.controllers.removal import Owners
+from scheduler.simulate.controllers.removal import Owners, restarted_by
 from scheduler.simulate.findings import Finding, FindingKind, abbreviated
 from scheduler.simulate.rollout.availability import is_available
+from scheduler.simulate.storage.ephemeral import delete_pod
 from scheduler.simulate.world import PREEMPTED, key_of
 
 if TYPE_CHECKING:
@@ -58,7 +59,16 @@ class Replacements:
         return bool(victims) or any(created)
 
     def evicted(self, world: World, pod: Pod, cause: str) -> None:
-        """Record the removal of a pod that is no longer in the world, and queue its replacement."""
+        """Record the removal of a pod that is no longer in the world, and queue its replacement.
+
+        The pods that its operator restarts with it are deleted and queued too.
+        """
+        self._queue(world, pod, cause)
+        for other in Owners(world).restarted_with(pod):
+            delete_pod(world, other)
+            self._queue(world, other, restarted_by(pod))
+
+    def _queue(self, world: World, pod: Pod, cause: str) -> None:
         key, owners = key_of(pod), Owners(world)
         self._decisions.outdated.add(key)
         if (successor := owners.successor(pod, cause)) is None:

@@ -1,4 +1,4 @@
-"""Holds back each new pod of an OrderedReady StatefulSet until its predecessor has started."""
+"""Holds back a new pod until its predecessor has started, as in an OrderedReady StatefulSet."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from collections import deque
 from typing import TYPE_CHECKING
 
 from scheduler.client.kinds import PODS
+from scheduler.simulate.controllers.ownership import Ownership
 from scheduler.simulate.findings import Finding, FindingKind
 from scheduler.simulate.rollout.availability import is_available
 from scheduler.simulate.world import key_of
@@ -53,5 +54,7 @@ class HeldPods:
                 waiting += self._successors.get(key_of(waiting.popleft()), ())
             kind = FindingKind.NOT_SIMULATED if first.spec.scheduling_gates else FindingKind.NOT_CREATED
             pods = "1 pod is" if count == 1 else f"{count} pods are"
-            subject = f"StatefulSet {namespace}/{name.rpartition('-')[0]}"
-            yield Finding(kind, subject, f"{pods} not created until {name} runs (OrderedReady)", count)
+            subject, reason = f"StatefulSet {namespace}/{name.rpartition('-')[0]}", " (OrderedReady)"
+            if (workload := self._world.index(Ownership).workload_of(successors[0])) is not None and workload.after:
+                subject, reason = workload.title, ""
+            yield Finding(kind, subject, f"{pods} not created until {name} runs{reason}", count)

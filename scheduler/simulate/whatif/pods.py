@@ -19,7 +19,7 @@ from scheduler.simulate.admission.create import create, try_create
 from scheduler.simulate.admission.errors import Rejection
 from scheduler.simulate.admission.resource_claims import with_generated_claims
 from scheduler.simulate.controllers.ranking import DELETION_COST
-from scheduler.simulate.controllers.removal import MIRROR, Owners
+from scheduler.simulate.controllers.removal import MIRROR, Owners, restarted_by
 from scheduler.simulate.controllers.templates import pending_again, renamed
 from scheduler.simulate.finding_log import never_created
 from scheduler.simulate.storage.ephemeral import delete_pod, missing_claims
@@ -28,7 +28,7 @@ from scheduler.simulate.world import key_of
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
 
-    from scheduler.simulate.world import World
+    from scheduler.simulate.world import Key, World
 
 __all__ = [
     "DELETION_COST",
@@ -60,14 +60,20 @@ def pods_by_node(world: World) -> dict[str, list[Pod]]:
 def take_off(world: World, pods: Iterable[Pod], cause: Callable[[Pod], str] = lambda _pod: "") -> int:
     """Replace pods with new ones of the same names, and return how many. Terminating pods are only deleted.
 
-    `cause` says why a pod is removed; see `Owners.successor`.
+    `cause` says why a pod is removed; see `Owners.successor`. With a cause, operators restart the pod's group.
     """
     owners, replacements = Owners(world), []
-    for pod in list(pods):
+    removals = {key_of(pod): (pod, cause(pod)) for pod in pods}
+    restarted: set[Key] = set()
+    for key, (pod, reason) in list(removals.items()):
+        for other in owners.restarted_with(pod) if reason and key not in restarted else ():
+            restarted.add(key_of(other))
+            removals.setdefault(key_of(other), (other, restarted_by(pod)))
+    for pod, reason in removals.values():
         delete_pod(world, pod)
         if world.draining.pop(key_of(pod), None) is not None:  # An earlier drain had to evict it first.
             world.evicted.append(pod)
-        if (successor := owners.successor(pod, cause(pod))) is not None:
+        if (successor := owners.successor(pod, reason)) is not None:
             replacements.append(successor)
     for pod in replacements:
         if isinstance(result := try_create(world, pod, strict=False), Rejection):

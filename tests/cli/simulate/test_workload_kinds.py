@@ -94,3 +94,95 @@ def test_new_pending_tells_the_change_from_the_dump(run: Run) -> None:
     changed["spec"]["pytorchReplicaSpecs"]["Master"]["template"]["spec"] |= parsed("nodeSelector: {rack: r1}")
     assert run(*files(run, dump, [changed]), *check) == 1
     assert "its pod template changes" in run.err
+
+
+def spread(document: dict[str, Any], alone: str) -> list[dict[str, Any]]:
+    """Return a dump in which one pod runs on n1, and the others on n2."""
+    dump = dump_of(document)
+    for pod in dump[1:]:
+        pod["spec"]["nodeName"] = "n1" if pod["metadata"]["name"] == alone else "n2"
+    return dump
+
+
+def leader_worker_set(**fields: Any) -> dict[str, Any]:
+    document = sample("LeaderWorkerSet")
+    document["spec"]["leaderWorkerTemplate"] |= fields
+    return document
+
+
+BUDGET = parsed("""
+    apiVersion: policy/v1
+    kind: PodDisruptionBudget
+    metadata: {name: all}
+    spec: {minAvailable: 1, selector: {}}""")
+
+
+@pytest.mark.parametrize("budgets", [[], [BUDGET]])
+@pytest.mark.parametrize(
+    ("document", "evicted", "recreated"),
+    [
+        (leader_worker_set(), "x-1-2", ["x-1", "x-1-1", "x-1-2"]),
+        (leader_worker_set(restartPolicy="None"), "x-1-2", ["x-1-2"]),
+        (leader_worker_set(restartPolicy="None"), "x-0", ["x-0", "x-0-1", "x-0-2"]),
+        (sample("SparkApplication"), "x-driver", ["x-driver", "x-exec-new-1", "x-exec-new-2"]),
+        (sample("SparkApplication"), "x-exec-new-1", ["x-exec-new-1"]),
+    ],
+)
+def test_an_eviction_restarts_the_pods_group(
+    run: Run, document: Any, evicted: str, recreated: list[str], budgets: list[Any]
+) -> None:
+    flags = files(run, [*nodes(9, 9), *spread(document, evicted), *budgets])
+    assert placed(run, *flags, "--drain", "n1", "--fail-on", "new-pending") == dict.fromkeys(recreated, "n2")
+
+
+def test_a_preemption_restarts_the_victims_group(run: Run) -> None:
+    urgent = parsed("""
+        - {apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {name: high}, value: 9}
+        - apiVersion: v1
+          kind: Pod
+          metadata: {name: urgent}
+          spec:
+            priorityClassName: high
+            nodeSelector: {rack: r1}
+            containers: [{name: c, resources: {limits: {cpu: 1}}}]""")
+    result = placed(run, *files(run, [*nodes(1, 9), *spread(leader_worker_set(), "x-0-1")], urgent))
+    assert result == {"urgent": "n1", "x-0": "n2", "x-0-1": "n2", "x-0-2": "n2"}
+
+
+def test_draining_a_spark_driver_without_retries_loses_it(run: Run) -> None:
+    flags = files(run, [*nodes(9, 9), *spread(sample("SparkApplication", restartPolicy={}), "x-driver")])
+    assert run(*flags, "--drain", "n1", "--fail-on", "new-pending", "-o", "json") == 1
+    assert [each["status"] for each in json.loads(run.out)["decisions"]] == ["Lost"]
+    assert "its operator does not recreate it" in run.err
+    assert len(placed(run, *flags, "--reschedule")) == 3
+
+
+@pytest.mark.parametrize(
+    ("document", "cpus", "pods", "message"),
+    [
+        (
+            sample("SparkApplication", driver={"cores": 8}),
+            4,
+            1,
+            "x:executor: 2 pods are not created until x-driver runs",
+        ),
+        (
+            sample("MPIJob", launcherCreationPolicy="WaitForWorkersReady"),
+            1,
+            2,
+            "x-launcher: 1 pod is not created until",
+        ),
+        (sample("LeaderWorkerSet", startupPolicy="LeaderReady"), 1, 4, "x:workers-1: 2 pods are not created until x-1"),
+        (
+            sample("JobSet", startupPolicy={"startupPolicyOrder": "InOrder"}),
+            0,
+            1,
+            "4 pods are not created until x-driver",
+        ),
+    ],
+)
+def test_a_role_waits_for_the_one_before_it(run: Run, document: Any, cpus: int, pods: int, message: str) -> None:
+    assert len(placed(run, *files(run, nodes(cpus), [document]))) == pods
+    assert message in run.err
+    result = placed(run, *files(run, nodes(20), [document]), "--fail-on", "pending")
+    assert list(result.values()) == ["n1"] * POD_COUNTS[document["kind"]]

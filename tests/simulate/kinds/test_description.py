@@ -101,3 +101,9 @@ def test_field_paths_reach_into_the_spec_of_a_child() -> None:
     paths = field_paths(kind, catalog)[""]
     assert paths["spec", "rayClusterSpec", "workerGroupSpecs", "*", "template"]
     assert not paths.get(("spec", "rayClusterSpec"))
+
+
+def test_roles_that_wait_for_each_other_are_refused() -> None:
+    kind = description("roles: [{name: a, template: spec.template, after: {role: a}}]")
+    with pytest.raises(ManifestError, match="its roles wait for each other: x:a"):
+        read([kind, trainer("template: POD")])

@@ -8,7 +8,7 @@ spec:
     operator: kubernetes-sigs/jobset
     version: v0.12.0
     files: [pkg/controllers/jobset_controller.go, pkg/webhooks/jobset_webhook.go, pkg/webhooks/pod_webhook.go]
-  leavesOut: [the order of its Jobs, restarts, priorities in exclusive placement]
+  leavesOut: [the wait for Jobs to complete, restarts, priorities in exclusive placement]
   let:
     claims: collect(spec.volumeClaimPolicies, 'templates')
   suspended: spec.suspend
@@ -19,6 +19,9 @@ spec:
     copies: item.replicas
     let:
       job: item.template.spec
+      previous: >-
+        spec.replicatedJobs[key - 1].name if spec.startupPolicy.startupPolicyOrder == 'InOrder'
+        else item.dependsOn[0].name
       jobKey: sha1(metadata.namespace, '/', metadata.name, '-', item.name, '-', index)
       topology: >-
         item.template.metadata.annotations['alpha.jobset.sigs.k8s.io/exclusive-topology']
@@ -28,6 +31,7 @@ spec:
         or metadata.annotations['alpha.jobset.sigs.k8s.io/node-selector'] != null
     template: job.template
     replicas: job.parallelism
+    after: {role: "${previous}", when: previous}
     job:
       name: ${metadata.name}-${item.name}-${index}
       completions: default(job.completions, 1 if job.parallelism == null else null)
@@ -89,9 +93,7 @@ spec:
   - {each: spec.replicatedJobs, name: "${item.name}", field: item.replicas}
   findings:
   - each: spec.replicatedJobs
-    when: item.dependsOn
-    message: dependsOn is not simulated, so the Jobs of ${item.name} start together with the others
-  - when: spec.startupPolicy.startupPolicyOrder == 'InOrder'
-    message: startupPolicyOrder is not simulated, so all its Jobs start together
+    when: len(item.dependsOn) > 1 or item.dependsOn[0].status == 'Complete'
+    message: the Jobs of ${item.name} start as soon as ${item.dependsOn[0].name} runs; the rest of dependsOn is not simulated
   - when: spec.managedBy not in ['', 'jobset.sigs.k8s.io/jobset-controller'] and spec.managedBy != null
     message: spec.managedBy leaves its pods to another controller; they are simulated as if they ran here

@@ -13,7 +13,7 @@ spec:
     - pkg/controllers/pod_controller.go
     - pkg/webhooks/pod_webhook.go
     - pkg/schedulerprovider/volcano_provider.go
-  leavesOut: [the restart of a whole group after one eviction, default topology spreading]
+  leavesOut: [default topology spreading]
   let:
     group: spec.leaderWorkerTemplate
     size: default(group.size, 1)
@@ -36,6 +36,7 @@ spec:
     owner: {apiVersion: apps/v1, kind: StatefulSet, name: "${metadata.name}"}
     podName: ${metadata.name}
     firstIndex: index
+    restart: {group: "${index}"}
     indexLabels: [apps.kubernetes.io/pod-index]
     labels:
       leaderworkerset.sigs.k8s.io/name: ${metadata.name}
@@ -96,6 +97,10 @@ spec:
     owner: {apiVersion: apps/v1, kind: StatefulSet, name: "${metadata.name}-${groupIndex}"}
     podName: ${metadata.name}-${groupIndex}
     firstIndex: first
+    after: {role: "leader-${groupIndex}", when: spec.startupPolicy == 'LeaderReady'}
+    restart:
+      group: ${groupIndex}
+      when: group.restartPolicy not in ['None', 'Default']
     indexLabels: [apps.kubernetes.io/pod-index, leaderworkerset.sigs.k8s.io/worker-index]
     labels:
       leaderworkerset.sigs.k8s.io/name: ${metadata.name}
@@ -113,6 +118,3 @@ spec:
   scale:
   - field: spec.replicas
   - {name: size, field: spec.leaderWorkerTemplate.size}
-  findings:
-  - when: spec.startupPolicy == 'LeaderReady' and not stored
-    message: startupPolicy LeaderReady is not simulated, so its workers start together with their leaders

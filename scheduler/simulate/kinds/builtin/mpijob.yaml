@@ -8,7 +8,7 @@ spec:
     operator: kubeflow/mpi-operator
     version: v0.8.2
     files: [pkg/controller/mpi_job_controller.go, pkg/controller/podgroup.go]
-  leavesOut: [the launcher's wait for the workers, training-operator's kubeflow.org/v1 MPIJob]
+  leavesOut: [training-operator's kubeflow.org/v1 MPIJob]
   let:
     policy: spec.runPolicy.schedulingPolicy
     launcher: spec.mpiReplicaSpecs.Launcher
@@ -18,6 +18,7 @@ spec:
   roles:
   - name: launcher
     template: launcher.template
+    after: {role: worker, when: spec.launcherCreationPolicy == 'WaitForWorkersReady'}
     job:
       name: ${metadata.name}-launcher
       completions: 1

@@ -13,7 +13,7 @@ spec:
     - internal/webhook/sparkpod_defaulter.go
     - internal/controller/sparkapplication/submission.go
     - internal/scheduler/
-  leavesOut: [the executors' wait for the driver, dynamic allocation, volumes and pod templates in sparkConf]
+  leavesOut: [dynamic allocation, volumes and pod templates in sparkConf]
   let:
     dynamic: spec.dynamicAllocation.enabled or spec.sparkConf['spark.dynamicAllocation.enabled'] == 'true'
     instances: default(spec.executor.instances, int(spec.sparkConf['spark.executor.instances']))
@@ -42,6 +42,7 @@ spec:
       overhead: jvm_mebibytes(default(part.memoryOverhead, spec.sparkConf['spark.driver.memoryOverhead']))
       memory: heap + default(overhead, max(int(factor * heap), 384))
     podName: ${metadata.name}-driver
+    restart: {when: true}
     recreates: spec.restartPolicy.type == 'Always' or (spec.restartPolicy.type == 'OnFailure' and spec.restartPolicy.onFailureRetries)
     labels: &labels
       sparkoperator.k8s.io/app-name: ${metadata.name}
@@ -125,6 +126,8 @@ spec:
     replicas: >-
       max(default(instances, 0 if spec.dynamicAllocation.enabled else 1), initialExecutors, minExecutors) if dynamic
       else instances
+    after: {role: driver}
+    restart: {when: false}
     owner: {apiVersion: v1, kind: Pod, name: "${metadata.name}-driver"}
     podName: ${metadata.name}-exec
     labels: *labels
