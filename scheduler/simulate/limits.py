@@ -12,6 +12,8 @@ DEFAULT_FILL_PODS: Final = 10_000
 """The number of pods that `--fill` schedules one at a time unless it is asked for more."""
 MAX_ROLES: Final = 50_000
 """The maximum number of roles, such as a JobSet's Jobs, that all objects of described kinds have together."""
+MAX_TEMPLATE_BYTES: Final = 1 << 28
+"""The maximum size of the pod templates of those roles, as JSON."""
 MAX_ADDED_NODES: Final = 20_000
 """The maximum number of nodes that all changes add together."""
 MAX_UNPACKED_BYTES: Final = 1 << 30

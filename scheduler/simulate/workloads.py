@@ -14,6 +14,7 @@ from scheduler.api.objects import ObjectMeta, OwnerReference, PersistentVolumeCl
 from scheduler.api.owners import controller_of
 from scheduler.api.selectors import SelectorError, compile_label_selector
 from scheduler.simulate.revision import REVISION_HASH, TEMPLATE_GENERATION, is_applied, revision_of, without_restart
+from scheduler.simulate.role import Role  # noqa: TC001 - msgspec resolves annotations
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -71,24 +72,6 @@ class JobProgress(msgspec.Struct, frozen=True):
     succeeded: _Count = 0
     ended_indexes: _Indexes = ""
     failed: _Count = 0
-
-
-class Role(msgspec.Struct, frozen=True):
-    """What sets a role of a described kind apart from a ReplicaSet.
-
-    `controller` owns its pods, and `is_direct` is whether that is the described object. `pod_name` is the stem of the
-    pods' names. `numbered` pods end in their index, which is also the value of their `index_labels`. With
-    `restarts_group`, the eviction of one pod deletes those of all roles with the same `restart_group`.
-    """
-
-    controller: OwnerReference
-    is_direct: bool
-    pod_name: str
-    numbered: bool = False
-    index_labels: tuple[str, ...] = ()
-    recreates: bool = True
-    restart_group: str = ""
-    restarts_group: bool = False
 
 
 class _Template(msgspec.Struct, frozen=True, rename="camel"):
@@ -217,6 +200,8 @@ class Workload(msgspec.Struct, frozen=True):
     """How many failed pods a Job tolerates, or None if evictions do not count toward that."""
     after: WorkloadKey | None = None
     """The role whose pods must run before this workload's are created."""
+    fails_owner: bool = False
+    """Whether it is a Job that its operator is known not to run again if it fails."""
 
     @property
     def key(self) -> WorkloadKey:

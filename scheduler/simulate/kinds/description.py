@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import re
 from typing import TYPE_CHECKING, Any, Final
 
@@ -13,7 +14,7 @@ from scheduler.api.resources import KINDS
 from scheduler.assembly.errors import ManifestError
 from scheduler.config.errors import closest
 from scheduler.simulate.kinds import schema
-from scheduler.simulate.kinds.expressions import is_path
+from scheduler.simulate.kinds.expressions import PLACEHOLDER, is_path, parse
 from scheduler.simulate.kinds.fields import field_paths
 from scheduler.simulate.kinds.schema import Description, RoleRule, ScaleRule
 from scheduler.simulate.workloads import is_workload
@@ -108,7 +109,11 @@ def _role_problem(role: RoleRule, *, is_alone: bool) -> str:
 
 
 def _implied_scale(description: Description) -> Iterator[ScaleRule]:
-    """Yield a rule for each role whose `replicas` is a plain path."""
+    """Yield a rule for each role whose `replicas` is a path that does not depend on the role's own variables."""
     for role in description.roles:
-        if is_path(role.replicas) and not role.let and role.copies is None:
+        if not is_path(role.replicas):
+            continue
+        sources = (str(role.replicas), *PLACEHOLDER.findall(role.name))
+        names = {node.id for source in sources for node in ast.walk(parse(source)) if isinstance(node, ast.Name)}
+        if names.isdisjoint((*role.let, "index", "role")):
             yield ScaleRule(each=role.each, when=role.when, name=role.name, field=str(role.replicas))

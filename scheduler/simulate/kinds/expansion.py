@@ -33,8 +33,8 @@ class Context(Protocol):
     def pods(self, workload: Workload) -> list[Pod]:
         """Return the input's pods of a role, including finished ones."""
 
-    def reserve(self, roles: int) -> None:
-        """Count roles that are about to be built. Raises ExpressionError if the input has too many."""
+    def reserve(self, roles: int = 0, size: int = 0) -> None:
+        """Count roles to build, or the bytes of a template. Raises ExpressionError if the input has too many."""
 
 
 class MissingObjectError(LookupError):
@@ -89,7 +89,10 @@ def expand(
     )
     scopes = role_scopes(description, scope)
     context.reserve(len(scopes))
-    roles = [build_role(description, document, rule, inner) for rule, inner in scopes]
+    roles = []
+    for each, inner in scopes:
+        roles.append(build_role(description, document, each, inner))
+        context.reserve(size=len(msgspec.json.encode(roles[-1].template)))
     link_roles(roles)
     if not (result.ended or result.suspended):
         result.objects += form_gangs(description.gangs, document, roles, context.pods)

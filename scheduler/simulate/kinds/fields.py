@@ -143,7 +143,8 @@ class _Walker:
                 self._test(scope, role.restart.when)
                 self._render(scope, role.restart.group)
             if role.job is not None:
-                self._render(scope, role.job.name)
+                self._render(scope, [role.job.name, role.job.spec])
+                self._test(scope, role.job.restarted)
                 self._read(scope, role.job.completions, role.job.indexed)
         scope |= {"pod": self._paths(parse(role.template), scope) if role.template else set()}
         self._patches(role.patches, scope, place)

@@ -20,7 +20,7 @@ from scheduler.simulate.kinds.documents import Document, DocumentKey, document_k
 from scheduler.simulate.kinds.expansion import Expansion, MissingObjectError, expand, title_of, without_pods
 from scheduler.simulate.kinds.expressions import ExpressionError
 from scheduler.simulate.kinds.merging import same_template, with_changes
-from scheduler.simulate.limits import MAX_ROLES, over_limit
+from scheduler.simulate.limits import MAX_ROLES, MAX_TEMPLATE_BYTES, over_limit
 from scheduler.simulate.revision import revision_of
 from scheduler.simulate.workloads import JobProgress, is_workload
 
@@ -53,7 +53,7 @@ class Resolution:
         pods: Sequence[Pod],
     ) -> None:
         self._catalog, self._documents, self._given, self._pods = catalog, documents, workloads, pods
-        self._roles = 0
+        self._roles = self._size = 0
         self._done: set[DocumentKey] = set()
         self._uses_changed = False
         self.expansions: dict[WorkloadKey, Expansion] = {}
@@ -116,11 +116,13 @@ class Resolution:
             candidates = min(groups, key=len) if groups else list(self._pods)
         return [pod for pod in candidates if role is None or owns(workload, pod)]
 
-    def reserve(self, roles: int) -> None:
-        """Count roles that are about to be built. Raises ExpressionError if the input has too many."""
-        if problem := over_limit(self._roles + roles, MAX_ROLES, "roles in total"):
+    def reserve(self, roles: int = 0, size: int = 0) -> None:
+        """Count roles to build, or the bytes of a template. Raises ExpressionError if the input has too many."""
+        roles, size = self._roles + roles, self._size + size
+        too_large = over_limit(size, MAX_TEMPLATE_BYTES, "bytes of pod templates in total")
+        if problem := over_limit(roles, MAX_ROLES, "roles in total") or too_large:
             raise ExpressionError(problem)
-        self._roles += roles
+        self._roles, self._size = roles, size
 
     @cached_property
     def _pod_index(self) -> dict[tuple[str, ...], list[Pod]]:
@@ -241,6 +243,7 @@ class Resolution:
             return workload
         if (given := self._given.get(workload.key)) is None:
             return replace(workload, progress=self._progress(workload)).scaled(workload.scale)
+        given = replace(given, fails_owner=workload.fails_owner)
         if resized and (previous is not None or given.stored):
             return replace(given, completions=workload.completions, paused=False).scaled(workload.scale)
         return replace(given, deleting=given.deleting or workload.deleting)

@@ -13,7 +13,8 @@ from scheduler.api.objects import LabelSelector, OwnerReference
 from scheduler.simulate.kinds.expressions import ExpressionError, count, evaluate, render, shown, text
 from scheduler.simulate.kinds.merging import patched
 from scheduler.simulate.limits import MAX_ROLES, over_limit
-from scheduler.simulate.workloads import JOB, REPLICA_SET, Role, Workload, workload_of
+from scheduler.simulate.role import Role
+from scheduler.simulate.workloads import JOB, REPLICA_SET, Workload, workload_of
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -93,7 +94,8 @@ def build_role(description: Description, document: Document, rule: RoleRule, sco
         job = {"parallelism": count(rule.replicas, scope, 1), "completions": completions, "template": template}
         if evaluate(rule.job.indexed, scope) and completions is not None:
             job["completionMode"] = "Indexed"
-        workload = _decode(document, JOB, text(rule.job.name, scope), job, name)
+        workload = _decode(document, JOB, text(rule.job.name, scope), render(rule.job.spec, scope) | job, name)
+        workload = replace(workload, fails_owner=not evaluate(rule.job.restarted, scope))
         workload = replace(workload, owner=description.workload_kind, owner_name=meta.name)
     workload = replace(workload, stored=document.stored)
     return RoleInstance(rule, scope, template, workload)

@@ -47,11 +47,16 @@ class Owner(_Section, frozen=True, kw_only=True):
 
 
 class JobRule(_Section, frozen=True, kw_only=True):
-    """The Job that runs a role's pods. The role's `replicas` is its parallelism."""
+    """The Job that runs a role's pods. The role's `replicas` is its parallelism.
+
+    `spec` has further fields of the Job. `restarted` is whether the operator runs the Job again if it fails.
+    """
 
     name: Text
     completions: Expression = None
     indexed: Expression = False
+    spec: dict[str, Any] = {}
+    restarted: Expression = False
 
 
 class AfterRule(_Section, frozen=True, kw_only=True):

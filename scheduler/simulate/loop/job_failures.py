@@ -39,7 +39,7 @@ class JobFailures:
 
     def _fail(self, job: Workload) -> None:
         world = self._view.world()
-        if job.owner not in ("", CRON_JOB):
+        if job.owner not in ("", CRON_JOB) and not job.fails_owner:
             message = f"evictions exceed its backoff limit; its {job.owner} is assumed to restart it"
             not_simulated(world, job.title, message)
             return

@@ -146,6 +146,7 @@ SIMPLE: Final = {
     "ResourceClaimUse.name": "claimuse",
     "ResourceClaimUse.request": "request",
     "Role.pod_name": kinds.POD,
+    "Role.restart_group": "restartgroup",
     "Volume.name": "volume",
     "VolumeAttachmentSource.persistent_volume_name": "persistentvolume",
     "VolumeAttachmentSpec.node_name": kinds.NODE,

@@ -146,6 +146,7 @@ class Renames:
             "TopologySelectorLabelRequirement.values": self._values,
             "TopologySpreadConstraint.match_label_keys": lambda _, v: self._keys(v),
             "TopologySpreadConstraint.topology_key": lambda _, v: self.key(v),
+            "Workload.after": lambda _, v: self._workload_key(*v),
             "Workload.annotations": self._annotations,
             "Workload.name": self._object_name,
             "Workload.owner_name": lambda workload, v: self._names.name(_kind(workload.owner), v),
@@ -279,6 +280,9 @@ class Renames:
             return self._priority_class(name)
         # A CSINode has the name of its node.
         return self._names.name(kinds.NODE if self.kind == "CSINode" else _kind(self.kind), name)
+
+    def _workload_key(self, kind: str, namespace: str, name: str) -> list[str]:
+        return [kind, self._names.name(kinds.NAMESPACE, namespace), self._names.name(_kind(kind), name)]
 
     def _priority_class(self, name: str) -> str:
         return name if name in allowlist.PRIORITY_CLASSES else self._names.name("priorityclass", name)

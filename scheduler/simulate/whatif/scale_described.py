@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from copy import copy
 from typing import TYPE_CHECKING, Any
 
 import msgspec
@@ -33,6 +34,9 @@ class DescribedObjects:
         del world
         self.inventory = Inventory()
         self.decode: Callable[[Iterable[dict[str, Any]]], list[Model]] = lambda _values: []
+
+    def __deepcopy__(self, memo: dict[int, Any]) -> DescribedObjects:
+        return copy(self)  # Scaling replaces the inventory, so copies of a world can share it.
 
     def changed(self, old: object, new: object) -> None:
         """Do nothing: only scaling changes a described object."""

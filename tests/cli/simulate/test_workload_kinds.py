@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from tests.simulate.kinds.samples import POD_COUNTS, description, dump_of, parsed, sample, trainer
+from scheduler.cli.main import main
+from tests.simulate.kinds.samples import POD_COUNTS, description, dump_of, parsed, sample, stored, trainer
 
 if TYPE_CHECKING:
     from tests.cli.runs import Run
@@ -186,3 +187,21 @@ def test_a_role_waits_for_the_one_before_it(run: Run, document: Any, cpus: int, 
     assert message in run.err
     result = placed(run, *files(run, nodes(20), [document]), "--fail-on", "pending")
     assert list(result.values()) == ["n1"] * POD_COUNTS[document["kind"]]
+
+
+@pytest.mark.parametrize(("limit", "restarts", "lost"), [(2, 0, 0), (1, 0, 2), (0, 0, 2), (0, 1, 0)])
+def test_a_drain_fails_a_job_that_runs_out_of_retries(run: Run, limit: int, restarts: int, lost: int) -> None:
+    jobs = parsed("[{name: a, template: {spec: {parallelism: 2, completions: 2, template: POD}}}]")
+    jobs[0]["template"]["spec"]["backoffLimit"] = limit
+    dump = dump_of(sample("JobSet", replicatedJobs=jobs, failurePolicy={"maxRestarts": restarts}))
+    job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "x-a-0"}} | jobs[0]["template"]
+    for objects in (dump, [*dump, stored(job, dump[0])]):
+        flags = (*files(run, [*nodes(9, 9), *objects]), "--drain", "n1", "--fail-on", "new-pending", "-o", "json")
+        assert run(*flags) == bool(lost)
+        statuses = sorted(each["status"] for each in json.loads(run.out)["decisions"])
+        assert statuses == ["Lost"] * lost + ["Scheduled"] * (2 - lost)
+
+
+def test_the_demo_creates_the_pods_of_described_kinds(run: Run, capsys: pytest.CaptureFixture[str]) -> None:
+    assert main(["demo", files(run, [*nodes(9), sample("PyTorchJob")])[1]]) == 0
+    assert "3 to schedule" in capsys.readouterr().out

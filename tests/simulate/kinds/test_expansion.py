@@ -153,6 +153,13 @@ def test_limits_apply_before_anything_is_built() -> None:
         world_of([document])
 
 
+def test_the_templates_of_all_roles_have_a_size_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("scheduler.simulate.kinds.resolution.MAX_TEMPLATE_BYTES", 10_000)
+    assert read([sample("LeaderWorkerSet")]).workloads
+    with pytest.raises(ManifestError, match="bytes of pod templates in total exceed the limit of 10,000"):
+        read([sample("LeaderWorkerSet", replicas=100)])
+
+
 def test_a_misspelt_template_field_is_reported() -> None:
     document = sample("PyTorchJob")
     document["spec"]["pytorchReplicaSpecs"]["Worker"]["template"]["spec"]["nodeSelecter"] = {"a": "b"}

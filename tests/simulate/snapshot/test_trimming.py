@@ -11,12 +11,13 @@ from msgspec import inspect
 from scheduler.api.decode import decode_as
 from scheduler.api.devices import DeviceClassSpec
 from scheduler.api.resources import RESOURCES
+from scheduler.simulate.role import Role
 from scheduler.simulate.snapshot.devices import DEVICE_KINDS
 from scheduler.simulate.snapshot.fields import KEPT
 from scheduler.simulate.snapshot.pseudonyms import Collected
 from scheduler.simulate.snapshot.renames import Renames
 from scheduler.simulate.snapshot.trimming import LEFT_OUT, Trimmer, bare_type, is_nested, struct_fields
-from scheduler.simulate.workloads import JobProgress, Role, RollingUpdate, Strategy, Workload
+from scheduler.simulate.workloads import JobProgress, RollingUpdate, Strategy, Workload
 from tests.builders import node, pod
 from tests.simulate.whatif.worlds import read
 

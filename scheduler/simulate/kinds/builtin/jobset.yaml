@@ -8,7 +8,7 @@ spec:
     operator: kubernetes-sigs/jobset
     version: v0.12.0
     files: [pkg/controllers/jobset_controller.go, pkg/webhooks/jobset_webhook.go, pkg/webhooks/pod_webhook.go]
-  leavesOut: [the wait for Jobs to complete, restarts, priorities in exclusive placement]
+  leavesOut: [the wait for Jobs to complete, the restart of all Jobs after one fails, priorities in exclusive placement]
   let:
     claims: collect(spec.volumeClaimPolicies, 'templates')
   suspended: spec.suspend
@@ -36,6 +36,11 @@ spec:
       name: ${metadata.name}-${item.name}-${index}
       completions: default(job.completions, 1 if job.parallelism == null else null)
       indexed: job.completionMode != 'NonIndexed'
+      spec:
+        backoffLimit: ${job.backoffLimit}
+        backoffLimitPerIndex: ${job.backoffLimitPerIndex}
+        podFailurePolicy: ${job.podFailurePolicy}
+      restarted: spec.failurePolicy.maxRestarts
     labels:
       jobset.sigs.k8s.io/jobset-name: ${metadata.name}
       jobset.sigs.k8s.io/replicatedjob-name: ${item.name}

@@ -22,6 +22,7 @@ spec:
     job:
       name: ${metadata.name}-launcher
       completions: 1
+      spec: {backoffLimit: "${spec.runPolicy.backoffLimit}"}
     labels:
       training.kubeflow.org/operator-name: mpi-operator
       training.kubeflow.org/job-name: ${metadata.name}

@@ -52,6 +52,11 @@ spec:
       name: ${metadata.name}-${item.name}-${index}
       completions: pods
       indexed: true
+      spec:
+        backoffLimit: ${item.template.spec.backoffLimit}
+        backoffLimitPerIndex: ${item.template.spec.backoffLimitPerIndex}
+        podFailurePolicy: ${item.template.spec.podFailurePolicy}
+      restarted: jobSet.spec.failurePolicy.maxRestarts
     labels:
       jobset.sigs.k8s.io/jobset-name: ${metadata.name}
       jobset.sigs.k8s.io/replicatedjob-name: ${item.name}
