@@ -134,7 +134,7 @@ class Decisions:
 @contextmanager
 def unlogged() -> Iterator[None]:
     """Suppress the logging of failed attempts, which the decisions already report."""
-    names = (FailureHandler.__module__, "scheduler.cycle.group.binding", "scheduler.plugins.defaultpreemption.failures")
+    names = (FailureHandler.__module__, "scheduler.cycle.group.binding", "scheduler.plugins.defaultpreemption.backoff")
     loggers = map(logging.getLogger, names)
     before = {logger: logger.disabled for logger in loggers}
     for logger in before:

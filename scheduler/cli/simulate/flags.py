@@ -174,8 +174,8 @@ def _add_configuration(group: argparse._ArgumentGroup) -> None:
 def _add_changes(group: argparse._ArgumentGroup) -> None:
     for flag, metavar, text in (
         ("--add-nodes", "N=NODE", "add N copies of NODE, with its DaemonSet and static pods"),
-        ("--without-node", "NODE", "remove a node (name or glob) and reschedule its pods"),
-        ("--drain", "NODE", "cordon a node and reschedule its pods, except DaemonSet and static pods"),
+        ("--without-node", "NODE", "remove a node (name or glob); controllers recreate its pods"),
+        ("--drain", "NODE", "cordon a node and evict its pods as kubectl drain --force does"),
         ("--cordon", "NODE", "mark a node unschedulable"),
         ("--uncordon", "NODE", "mark a node schedulable"),
         ("--remove-taint", "NODES:KEY[:EFFECT]", "remove a taint; NODES is a name, a glob or a label selector"),
@@ -234,7 +234,7 @@ def _add_output(group: argparse._ArgumentGroup) -> None:
         action="append",
         default=[],
         choices=("pending", "new-pending", "preemption", "moved", "not-simulated"),
-        help="exit with 1 on: pending (a pod is not placed or created, or a rollout or drain is blocked), new-pending "
+        help="exit with 1 on: pending (a pod does not run in the end, or a rollout or drain fails), new-pending "
         "(the same, unless it was so before the change), preemption, moved (in a comparison) or not-simulated "
         "(may be repeated)",
     )

@@ -1,11 +1,13 @@
-"""Lets controllers create the pods that a quota rejected, once other pods have released it."""
+"""Lets controllers create the pods and device claims that a quota rejected, once others have released it."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
 from scheduler.api.admission import ResourceQuota
+from scheduler.api.devices import ResourceClaimTemplate
 from scheduler.simulate.admission.errors import Rejection
+from scheduler.simulate.admission.resource_claims import retry_claims
 from scheduler.simulate.controllers.reconcile import controller_for
 from scheduler.simulate.findings import Finding, FindingKind
 from scheduler.simulate.rollout.availability import is_available
@@ -32,18 +34,20 @@ class QuotaRetries:
             for workload in (world.workloads if limited else ())
             if workload.namespace in limited and workload.title in rejected and workload.key not in world.rollouts
         ]
+        self._limits_claims = bool(world.of(ResourceQuota) and world.of(ResourceClaimTemplate))
         self._tried_at = cluster.changes
         self.superseded: dict[Finding, Finding | None] = {}
         """The finding that replaces each outdated one, or None if all its pods were created."""
 
     def step(self) -> bool:
-        """Create the pods that fit their quota now. Return whether there were any."""
-        if not (self._short and self._cluster.deletions) or self._tried_at == self._cluster.changes:
+        """Create the pods and claims that fit their quota now. Return whether there were any."""
+        may_help = (self._short or self._limits_claims) and self._cluster.deletions
+        if not may_help or self._tried_at == self._cluster.changes:
             return False
         world = self._view.world()
         created = [self._retry(controller_for(world, workload), finding) for workload, finding in self._short]
         self._tried_at = self._cluster.changes
-        return any(created)
+        return retry_claims(world) or any(created)
 
     def _retry(self, controller: Controller, finding: Finding) -> bool:
         current = self.superseded.get(finding, finding)
