@@ -2,8 +2,8 @@
 
 Every pod that can run requests one CPU, so a node is a number of slots. The workloads form tiers, by falling priority:
 
-1. Fixed workloads, whose pods are never recreated on another node: bare or pinned pods, and those that admission
-   would refuse. They neither preempt nor are preempted.
+1. Fixed workloads, whose pods are never recreated on another node: bare or pinned pods, those that admission
+   would refuse, and those of a Job that may not fail. They neither preempt nor are preempted.
 2. A DaemonSet.
 3. Movable workloads, with distinct priorities. Each may use every node that the one above it may use, and only the
    first may have anti-affinity. Each therefore ends up with the slots that those above it leave, wherever their pods
@@ -101,36 +101,35 @@ class Draft:
 
     def add_fixed(self, on: str) -> None:
         """Add a workload with one pod on this node, which cannot move to another."""
-        reason = self.rng.one("bare", "deleted class", "quota", "nodeName", "selector", "tolerates all")
-        kind = "Pod" if reason == "bare" else self.rng.choice(MOVABLE_KINDS)
-        eligible = (on,) if reason in ("nodeName", "selector", "tolerates all") else self.nodes
-        workload = self.add("fixed", kind, FIXED, eligible, placement=[on], preempts=False)
-        workload.node_name = on if reason == "nodeName" else ""
-        workload.tolerates_all = reason == "tolerates all"
+        if self.chance(0.5):
+            self._add_irreplaceable("fixed", FIXED, on)
+            return
+        workload = self.add("fixed", self.rng.choice(MOVABLE_KINDS), FIXED, (on,), placement=[on], preempts=False)
+        pin = self.rng.one("nodeName", "selector", "selector and tolerations")
+        workload.node_name = on if pin == "nodeName" else ""
+        workload.tolerates_all = pin == "selector and tolerations"
+
+    def _add_irreplaceable(self, name: str, priority: int, on: str) -> None:
+        """Add a workload with one pod on this node, which is not recreated."""
+        reason = self.rng.one("bare", "bare", "deleted class", "quota", "backoffLimit 0")
+        kind = {"bare": "Pod", "backoffLimit 0": "Job"}.get(reason) or self.rng.choice(MOVABLE_KINDS)
+        workload = self.add(name, kind, priority, self.nodes, placement=[on], preempts=False)
         if reason == "deleted class":
             self.delete_class(workload)
         elif reason == "quota":
             self.add_quota(workload, 0)
+        elif reason == "backoffLimit 0":
+            workload.spec["backoffLimit"] = 0
+            self.features.add(reason)
 
-    def add_victim(self) -> None:
-        """Add the pod that would not survive a preemption. The scenario must be ranked."""
-        kind = self.rng.one("Pod", "Pod", "Deployment", "StatefulSet")
-        workload = self.add("victim", kind, LOWEST, self.nodes, placement=[self.nodes[0]])
-        self.features.add("irreplaceable victim")
-        if kind == "Pod":
-            return
-        if self.chance(0.5):
-            self.delete_class(workload)
-        else:
-            self.add_quota(workload, 0)
-
-    def add_pressure(self, lowest: Workload, *, victim: bool = True) -> None:
-        """In a full, ranked scenario, sometimes add a victim, or replicas that wait for a slot."""
+    def add_pressure(self, lowest: Workload, *, victim: bool = True, waiting: bool = True) -> None:
+        """In a full, ranked scenario, sometimes add an irreplaceable victim, or replicas that wait for a slot."""
         if not (self.ranked and self.is_full):
             return
-        if victim and self.chance(0.3):
-            self.add_victim()
-        elif not lowest.anti_affinity and self.chance(0.3):
+        if victim and self.chance(0.35):
+            self._add_irreplaceable("victim", LOWEST, self.nodes[0])
+            self.features.add("irreplaceable victim")
+        elif waiting and not lowest.anti_affinity and self.chance(0.5):
             lowest.unplaced = self.rng.randint(1, 2)
             self.features.add("pending before")
 

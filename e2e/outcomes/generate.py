@@ -42,7 +42,7 @@ def _apply(seed: int, change: str) -> Scenario:
     """Create a workload or a bare pod."""
     draft = Draft(seed, change, ranked=0.6)
     rng = draft.rng
-    draft.leave_free(*rng.one((0, 0), (0, 1), (1, 2), (2, 3)))
+    draft.leave_free(*rng.one((0, 0), (0, 0), (0, 1), (0, 1), (1, 3)))
     movables = draft.add_movables()
     is_daemon_set = draft.chance(0.2)
     draft.add_bystanders(daemon_set=0 if is_daemon_set else 0.3)
@@ -114,10 +114,9 @@ def _rollout(seed: int, change: str) -> Scenario:
     draft.add_bystanders(daemon_set=0 if is_daemon_set else 0.3)
     old = draft.add_daemon_set() if is_daemon_set else _choose(draft, movables)
     surges_first = _set_strategy(draft, old)
-    if old is not movables[-1] or draft.chance(0.5):
-        # If an old pod may go first, a new pod races with it for the victim's slot.
-        draft.add_pressure(movables[-1], victim=surges_first and not old.anti_affinity and not is_daemon_set)
-    old.unplaced = 0
+    # A slot that an old pod frees would race with the victim's slot, and old pending pods would race with new ones.
+    needs_victim = surges_first and not old.anti_affinity and not is_daemon_set
+    draft.add_pressure(movables[-1], victim=needs_victim, waiting=old is not movables[-1])
     _protect(draft, movables)
     if not is_daemon_set and draft.chance(0.3):
         draft.add_quota(old, old.replicas + rng.one(0, 0, 1))
@@ -174,7 +173,7 @@ def _evacuate(seed: int, change: str) -> Scenario:
             if workload is not first:
                 workload.placement = [name for name in workload.placement if name != target]
     displaced = sum(workload.placement.count(target) for workload in movables)
-    has_room = draft.chance(0.6)
+    has_room = draft.chance(0.7)
     draft.leave_free(*((displaced, displaced) if has_room else rng.one((0, 0), (0, 0), (0, 1))))
     draft.add_bystanders(fixed=0, daemon_set=0.4)
     if draft.chance(0.4):
@@ -187,7 +186,7 @@ def _evacuate(seed: int, change: str) -> Scenario:
     for workload in movables:
         if workload.replicas and draft.chance(0.5 if change == DRAIN else 0.2):
             # The eviction of a pod would race with the preemption of its siblings, unless the budget allows none.
-            draft.add_budget(workload, rng.one(0, 1, 1, 1, 1, 2) if has_room or workload is first else 0)
+            draft.add_budget(workload, rng.one(0, 1, 1, 1, 1, 1, 1, 2) if has_room or workload is first else 0)
             if draft.chance(0.08):
                 draft.add_budget(workload, 1)  # The API server refuses to evict a pod with two budgets.
     if draft.chance(0.2):

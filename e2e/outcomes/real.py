@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import os
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from functools import partial
 from http import HTTPStatus
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeVar
 
 from e2e import tools
 from e2e.controlplane import ControlPlane, HollowKubelet, Options, wait_until
@@ -19,11 +20,13 @@ from e2e.outcomes.state import failures, read_states
 from e2e.workloads.generate import manifest
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
+    from collections.abc import Callable, Iterable, Iterator, Sequence
 
     from e2e.controlplane.api import ApiClient, Object
     from e2e.outcomes.scenario import Scenario, Workload
     from e2e.outcomes.state import State
+
+T = TypeVar("T")
 
 _CONTROLLERS = ("deployment", "replicaset", "statefulset", "daemonset", "job", "disruption", "resourcequota")
 _OPTIONS = Options(
@@ -47,9 +50,12 @@ def perform(scenarios: Sequence[Scenario]) -> list[Record]:
         for each in scenarios:
             _close_node(api, each, kubelet)
         settler.probe()  # Otherwise kube-scheduler may bind a replacement to a node before it sees the node's change.
-        drains = {each.namespace: _Drain(cluster, each, before[each.namespace], stack) for each in _drains(scenarios)}
-        for each in scenarios:
-            _change(api, each, before[each.namespace])
+        drains = {
+            each.namespace: _Drain(cluster, each, before[each.namespace], stack)
+            for each in scenarios
+            if each.change == DRAIN
+        }
+        _for_each(scenarios, lambda each: _change(api, each, before[each.namespace]))
         after = settler.settled(namespaces, lambda name, state: drains[name].work(state) if name in drains else ())
         records = []
         for each in scenarios:
@@ -60,8 +66,10 @@ def perform(scenarios: Sequence[Scenario]) -> list[Record]:
         return records
 
 
-def _drains(scenarios: Sequence[Scenario]) -> list[Scenario]:
-    return [each for each in scenarios if each.change == DRAIN]
+def _for_each(items: Iterable[T], action: Callable[[T], object]) -> None:
+    """Call `action` on the items concurrently, and raise the first error."""
+    with ThreadPoolExecutor(8) as pool:
+        list(pool.map(action, items))
 
 
 class _Kubelet(HollowKubelet):
@@ -133,10 +141,8 @@ def _set_up(cluster: ControlPlane, scenarios: Sequence[Scenario]) -> None:
     workloads = [workload for each in scenarios for workload in each.workloads]
     api.create_all(item for workload in workloads for item in workload.classes())
     api.create_all(item for each in scenarios for item in each.nodes)
-    for each in scenarios:
-        cluster.create_namespace(each.namespace)
-    for workload in workloads:
-        _apply(api, workload.manifest())
+    _for_each(scenarios, lambda each: cluster.create_namespace(each.namespace))
+    _for_each(workloads, lambda workload: _apply(api, workload.manifest()))
     wait_until("the first pods", partial(_bind, api, workloads), timeout=TIMEOUT, interval=0.5)
     api.create_all(item for each in scenarios for item in each.policies)
     for each in scenarios:
@@ -147,23 +153,28 @@ def _set_up(cluster: ControlPlane, scenarios: Sequence[Scenario]) -> None:
 
 
 def _bind(api: ApiClient, workloads: Sequence[Workload]) -> bool:
-    """Bind the existing pods as planned. Return whether all planned pods were already bound."""
+    """Bind the existing pods as planned. Return whether no planned pod is missing."""
     pods: dict[tuple[str, str], list[Object]] = {}
     for pod in api.list("/api/v1/pods", page=5000):
         pods.setdefault((pod["metadata"]["namespace"], pod["metadata"]["labels"]["app"]), []).append(pod)
     done = True
+    bindings = []
     for workload in workloads:
         own = pods.get((workload.pool.namespace, workload.name), [])
         is_ordered = workload.spec.get("podManagementPolicy") == "OrderedReady"
-        if workload.kind == "DaemonSet" or (len(own) < workload.replicas and not is_ordered):
-            done &= len(own) == workload.replicas
-            continue  # A DaemonSet's pods have only one node each, so kube-scheduler binds them.
-        done &= len(own) >= len(workload.placement)
-        for pod, node in zip(own, workload.placement, strict=False):
-            if not pod["spec"].get("nodeName"):
-                name = pod["metadata"]["name"]
-                path = f"/api/v1/namespaces/{workload.pool.namespace}/pods/{name}/binding"
-                api.request("POST", path, manifest("Binding", name, target={"kind": "Node", "name": node}))
+        is_complete = len(own) >= (len(workload.placement) if is_ordered else workload.replicas)
+        done &= is_complete
+        if not (is_complete or is_ordered):
+            continue  # Pods are matched with nodes in the order of their names.
+        if workload.kind == "DaemonSet":
+            continue  # Each pod fits only one node, so kube-scheduler can bind it.
+        metadata = {"namespace": workload.pool.namespace}
+        bindings += [
+            manifest("Binding", pod["metadata"]["name"], metadata=metadata, target={"kind": "Node", "name": node})
+            for pod, node in zip(own, workload.placement, strict=False)
+            if not pod["spec"].get("nodeName")
+        ]
+    api.create_all(bindings)
     return done
 
 

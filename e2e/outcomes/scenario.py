@@ -87,7 +87,7 @@ class Workload:
         spec: Object = {"template": {"metadata": {"labels": labels}, "spec": self._pod_spec()}, **self.spec}
         if self.kind == "Job":
             # Each eviction counts as a failure, and their number depends on the order of events.
-            spec |= {"parallelism": self.replicas, "backoffLimit": 100}
+            spec = {"parallelism": self.replicas, "backoffLimit": 100, **spec}
             spec["template"]["spec"]["restartPolicy"] = "Never"
         else:
             spec["selector"] = {"matchLabels": labels}

@@ -167,6 +167,8 @@ def _needs_pod(state: State, item: Object) -> bool:
     """Return whether a controller would create a pod now."""
     if item["kind"] not in ("ReplicaSet", "StatefulSet", "DaemonSet", "Job"):
         return False
+    if condition(item, "Failed"):
+        return False
     pods = state.pods_of(item)
     if item["spec"].get("podManagementPolicy") == "OrderedReady":
         by_name = {pod["metadata"]["name"]: pod for pod in pods}

@@ -78,9 +78,9 @@ def owner_kind(pod: Object) -> str:
     return str(next((owner["kind"] for owner in pod["metadata"].get("ownerReferences", ())), ""))
 
 
-def condition(pod: Object, kind: str) -> Object:
-    """Return a pod's condition of this type, or an empty one."""
-    return next((each for each in pod["status"].get("conditions", ()) if each["type"] == kind), {})
+def condition(item: Object, kind: str) -> Object:
+    """Return an object's condition of this type, or an empty one."""
+    return next((each for each in item["status"].get("conditions", ()) if each["type"] == kind), {})
 
 
 def is_ready(pod: Object) -> bool:
