@@ -28,6 +28,7 @@ _NEEDS = {
     "with_help": ("kube-scheduler",),
     "spare": ("etcd", "kube-apiserver", "kube-scheduler"),
     "with_kube_scheduler": ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"),
+    "real_outcomes": ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"),
     "session_programs": ("sessions", "etcd", "kube-apiserver"),
     "helm": ("helm",),
     "kubectl": ("kubectl",),
