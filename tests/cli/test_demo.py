@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import argparse
+import json
 import re
 from pathlib import Path
 
 import pytest
 
 from scheduler.cli import demo
+from tests.simulate.devices import gpus
+from tests.simulate.loop.clusters import new_pod, node, workload
 
 EXAMPLES = str(Path(__file__).parents[2] / "deploy" / "examples")
 
@@ -97,3 +100,32 @@ spec: {replicas: 4, template: {spec: {schedulerName: berth, containers: [{name: 
     out, err = capsys.readouterr()
     assert re.findall(r"default/(\S+) +-> a", out) == ["db-0", "db-1"]
     assert "1 pod is not created until db-2 runs" in err
+
+
+def demo_of(objects, tmp_path, capsys):
+    (tmp_path / "in.json").write_text(json.dumps(objects))
+    assert run(str(tmp_path / "in.json")) == 0
+    return capsys.readouterr().out
+
+
+def test_recreates_victims(tmp_path, capsys):
+    urgent = new_pod("urgent", cpu=4, priority=9, schedulerName="berth")
+    objects = [node("a"), node("b", 1), *workload("Deployment", "web", "a", schedulerName="berth"), urgent]
+    printed = demo_of(objects, tmp_path, capsys)
+    assert re.findall(r"^default/(\S+) +-> (\S+)", printed, re.MULTILINE) == [("web-0", "b"), ("urgent", "a")]
+
+
+def test_waits_for_a_long_device_search(tmp_path, capsys):
+    """Five pairs of devices must each share a root. Proving that node a has only four takes a search."""
+    objects = [gpus.device_class(), gpus.pod("p", named="pairs", schedulerName="berth")]
+    for name, pairs in (("a", 4), ("b", 5)):
+        machine, devices = gpus.gpu_node(name, 2 * pairs + 2)
+        for index, device in enumerate(devices["spec"]["devices"]):
+            device["attributes"] = {"root": {"int": index // 2 if index < 2 * pairs else index}}
+        objects += [machine, devices]
+    requests = [{"name": f"r{index}", "exactly": {"deviceClassName": "gpu"}} for index in range(10)]
+    same_root = [{"requests": [f"r{i}", f"r{i + 1}"], "matchAttribute": f"{gpus.DRIVER}/root"} for i in range(0, 10, 2)]
+    objects.append(
+        gpus.manifest("ResourceClaim", "pairs", {"devices": {"requests": requests, "constraints": same_root}})
+    )
+    assert re.search(r"default/p +-> b .*1 bound in \d+ ms, 0 left", demo_of(objects, tmp_path, capsys), re.DOTALL)
