@@ -17,7 +17,7 @@ import msgspec
 from scheduler.simulate.kinds.catalog import built_in
 from scheduler.simulate.kinds.expressions import PLACEHOLDER, ExpressionError, parse
 from scheduler.simulate.snapshot import allowlist
-from scheduler.simulate.snapshot.pseudonyms import KEY, NAMESPACE, NODE, OBJECT, POD, VALUE
+from scheduler.simulate.snapshot.pseudonyms import CLAIM, KEY, NAMESPACE, NODE, OBJECT, POD, VALUE
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
@@ -73,12 +73,25 @@ def keep_public_names(names: Collected, public: frozenset[str]) -> None:
 
 
 def link_numbered_pods(names: Collected, workloads: Iterable[Workload]) -> None:
-    """Make the pods of numbered roles keep their index after the pseudonym of their stem."""
-    stems = {each.role.pod_name for each in workloads if each.role is not None and each.role.numbered}
+    """Link the pods STEM-INDEX of numbered roles and their claims TEMPLATE-STEM-INDEX, even if no such pod exists."""
+    numbered = [(each.role.pod_name, each.claims) for each in workloads if each.role and each.role.numbered]
+    stems = {stem for stem, _ in numbered}
     for name in names.of_kind(POD) if stems else ():
         stem, _, index = name.rpartition("-")
         if stem in stems and index.isdecimal():
             names.made_of(POD, name, (POD, stem), ("", f"-{index}"))
+    prefixes = {
+        f"{each.metadata.name}-{stem}": (each.metadata.name, stem) for stem, claims in numbered for each in claims
+    }
+    for name in names.of_kind(CLAIM) if prefixes else ():
+        prefix = name
+        while (parts := prefix.rpartition("-"))[2].isdecimal():  # A group that does not exist yet adds its index.
+            prefix = parts[0]
+            if prefix in prefixes:
+                template, stem = prefixes[prefix]
+                names.made_of(
+                    CLAIM, name, ("claimtemplate", template), ("", "-"), (POD, stem), ("", name[len(prefix) :])
+                )
 
 
 def adopt_derived_names(names: Collected, current: Pseudonyms, pairs: Iterable[tuple[Any, Any]]) -> bool:

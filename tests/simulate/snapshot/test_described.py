@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 
 from scheduler.api.kinds import Kind
+from scheduler.api.resources import RESOURCES
 from scheduler.cli.main import main
 from scheduler.simulate.inputs.manifests import read_manifests
 from scheduler.simulate.inputs.snapshots import described_input
@@ -19,7 +20,7 @@ from scheduler.simulate.snapshot.archive import write_snapshot
 from scheduler.simulate.snapshot.packing import pack, unpack
 from tests.builders import node
 from tests.simulate.kinds.samples import POD_COUNTS, description, parsed, read, running_pods, sample, stored, trainer
-from tests.simulate.snapshot.test_same_what_ifs import as_manifest, simulate, verdicts
+from tests.simulate.snapshot.test_same_what_ifs import CLUSTER, as_manifest, simulate, verdicts
 
 NAME, SECRET, ZONE = "acme-app", "hunter2", "topology.kubernetes.io/zone"
 NODES = [
@@ -104,7 +105,7 @@ def write(name: str, objects: list[dict[str, Any]]) -> str:
 
 
 def content(path: str) -> str:
-    allowed = {f"{name}.json" for name in ("snapshot", "custom", "workloads", "nodes", "pods", "replicasets")}
+    allowed = {f"{name}.json" for name in ("snapshot", "custom", "workloads", *(each.plural for each in RESOURCES))}
     return "".join(data.decode() for _, data in unpack(io.BytesIO(Path(path).read_bytes()), path, allowed, 2**30))
 
 
@@ -286,3 +287,68 @@ class TestManifestsOverADump:
         save("-f=old.json", new)
         for snapshot in ("plain.tar.zst", "hidden.tar.zst"):
             assert main(["simulate", f"-f={snapshot}", "--fail-on=pending"]) == 1
+
+
+DEFAULT_STORAGE = next(each for each in CLUSTER if each["kind"] == "StorageClass")
+CLAIM = "{metadata: {name: acme-data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}"
+MOUNTING = "{spec: {containers: [{name: acme-c, image: i, volumeMounts: [{name: acme-data, mountPath: /hunter2}]}]}}"
+HOST_PORTS = (
+    "{spec: {hostNetwork: true, containers: [{name: acme-c, image: i, ports: [{name: metrics, containerPort: 9}]}]}}"
+)
+OPTIONS = {
+    "JobSet": f"""
+        volumeClaimPolicies: [{{templates: [{CLAIM}]}}]
+        replicatedJobs: [{{name: acme-w, dependsOn: [{{name: hunter2}}], template: {{spec: {{template: {MOUNTING}}}}}}}]""",
+    "LeaderWorkerSet": f"""
+        leaderWorkerTemplate:
+          {{size: 4, subGroupPolicy: {{subGroupSize: 2}}, workerTemplate: POD, volumeClaimTemplates: [{CLAIM}]}}""",
+    "RayCluster": f"{{enableInTreeAutoscaling: true, headGroupSpec: {{template: {HOST_PORTS}}}}}",
+    "RayJob": "submissionMode: SidecarMode",
+    "PyTorchJob": "runPolicy: {schedulingPolicy: {minAvailable: 2, minResources: {cpu: '2'}}}",
+    "TrainJob": f"""
+        trainer: {{image: acme/trainer, command: [hunter2], resourcesPerNode: {{limits: {{cpu: 2}}}}}}
+        runtimePatches:
+        - manager: hunter2
+          trainingRuntimeSpec:
+            template:
+              metadata: {{annotations: {{note: hunter2, alpha.jobset.sigs.k8s.io/exclusive-topology: {ZONE}}}}}
+              spec:
+                replicatedJobs:
+                - name: node
+                  template: {{spec: {{template: {{spec: {{serviceAccountName: hunter2, tolerations: [{{key: acme}}]}}}}}}}}""",
+    "SparkApplication": """
+        type: Python
+        executor: {gpu: {name: acme.com/gpu, quantity: 1}, memory: 2G, labels: {acme: acme}}""",
+    "Rollout": "strategy: {canary: {stableMetadata: {labels: {acme: acme-stable}, annotations: {token: hunter2}}}}",
+}
+
+
+@pytest.mark.parametrize("is_running", [False, True])
+@pytest.mark.parametrize("kind", OPTIONS)
+def test_optional_features_answer_like_their_source(kind: str, is_running: bool) -> None:
+    objects = documents(kind)
+    objects[0]["spec"] |= parsed(OPTIONS[kind])
+    inputs = [write("a.json", [*NODES, DEFAULT_STORAGE, *(dump(objects) if is_running else objects)])]
+    names = save(*inputs)
+    assert assert_same(inputs, names, "--drain=n1", hidden=[f"--drain={names['node']['n1']}"])["decisions"]
+
+
+def test_all_kinds_can_share_one_name() -> None:
+    objects = [each for kind in POD_COUNTS if kind not in ("TrainJob", "RayCluster") for each in dump(documents(kind))]
+    unique = {(each["kind"], each["metadata"]["name"]): each for each in objects}
+    inputs = [write("a.json", [*NODES, *unique.values()])]
+    names = save(*inputs)
+    assert assert_same(inputs, names, "--drain=n1", hidden=[f"--drain={names['node']['n1']}"])["decisions"]
+
+
+@pytest.mark.parametrize(
+    ("kind", "claim"), [("JobSet", f"acme-data-{NAME}"), ("LeaderWorkerSet", f"acme-data-{NAME}-1-2")]
+)
+def test_existing_claims_keep_their_pods(kind: str, claim: str) -> None:
+    objects = documents(kind)
+    objects[0]["spec"] |= parsed(OPTIONS[kind])
+    existing = parsed(CLAIM) | {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": claim}}
+    existing["spec"]["storageClassName"] = "gone"
+    inputs = [write("a.json", [*NODES, DEFAULT_STORAGE, stored(existing), *objects])]
+    statuses = [each["status"] for each in assert_same(inputs, save(*inputs))["decisions"]]
+    assert statuses.count("Unschedulable") == 1
