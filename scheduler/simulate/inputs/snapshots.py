@@ -77,7 +77,10 @@ def described_input(found: Manifests, *, anonymize: bool) -> DescribedInput | No
 
     def findings(document: Document, expansion: Expansion) -> Iterator[Finding]:
         yield from expansion.findings
-        yield from (unread_finding(document_key(each), each) for each in expansion.objects)
+        for each in expansion.objects:
+            # Anonymized pods lack Volcano's annotation, so the gang of a running object is not formed again.
+            if not (anonymize and document.dumped and each["apiVersion"].startswith("scheduling.volcano.sh/")):
+                yield unread_finding(document_key(each), each)
         if not anonymize:  # a pseudonym is always valid
             yield from name_findings(*document.key[1:])
 

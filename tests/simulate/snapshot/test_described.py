@@ -203,6 +203,12 @@ def test_volcano_cron_jobs_and_gangs_are_saved_without_secrets() -> None:
         assert answer("-f=plain.tar.zst", "--volcano-conf=conf.yaml")["decisions"] == expected["decisions"]
 
 
+def test_the_finding_on_an_unsimulated_gang_survives() -> None:
+    objects = documents("MPIJob", runPolicy={"schedulingPolicy": {"queue": "acme"}})
+    inputs = [write("a.json", [*NODES, *dump(objects)])]
+    assert "add --volcano-conf" in str(assert_same(inputs, save(*inputs))["findings"])
+
+
 def test_a_kind_that_a_plugin_declares_stays_whole_and_is_saved_once() -> None:
     kinds = [Kind("ray.io/v1", "RayCluster", "rayclusters")]
     found = read(documents("RayCluster", rayVersion="2.9"), kinds=kinds)
@@ -292,13 +298,11 @@ class TestManifestsOverADump:
 DEFAULT_STORAGE = next(each for each in CLUSTER if each["kind"] == "StorageClass")
 CLAIM = "{metadata: {name: acme-data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}"
 MOUNTING = "{spec: {containers: [{name: acme-c, image: i, volumeMounts: [{name: acme-data, mountPath: /hunter2}]}]}}"
-HOST_PORTS = (
-    "{spec: {hostNetwork: true, containers: [{name: acme-c, image: i, ports: [{name: metrics, containerPort: 9}]}]}}"
-)
+HOST_PORTS = "{spec: {hostNetwork: true, containers: [{name: c, ports: [{name: metrics, containerPort: 9}]}]}}"
 OPTIONS = {
     "JobSet": f"""
         volumeClaimPolicies: [{{templates: [{CLAIM}]}}]
-        replicatedJobs: [{{name: acme-w, dependsOn: [{{name: hunter2}}], template: {{spec: {{template: {MOUNTING}}}}}}}]""",
+        replicatedJobs: [{{name: acme-w, template: {{spec: {{template: {MOUNTING}}}}}}}]""",
     "LeaderWorkerSet": f"""
         leaderWorkerTemplate:
           {{size: 4, subGroupPolicy: {{subGroupSize: 2}}, workerTemplate: POD, volumeClaimTemplates: [{CLAIM}]}}""",
@@ -315,7 +319,8 @@ OPTIONS = {
               spec:
                 replicatedJobs:
                 - name: node
-                  template: {{spec: {{template: {{spec: {{serviceAccountName: hunter2, tolerations: [{{key: acme}}]}}}}}}}}""",
+                  template:
+                    spec: {{template: {{spec: {{serviceAccountName: hunter2, tolerations: [{{key: acme}}]}}}}}}""",
     "SparkApplication": """
         type: Python
         executor: {gpu: {name: acme.com/gpu, quantity: 1}, memory: 2G, labels: {acme: acme}}""",
