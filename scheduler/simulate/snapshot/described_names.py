@@ -25,7 +25,9 @@ if TYPE_CHECKING:
     from scheduler.simulate.snapshot.pseudonyms import Collected, Names, Pseudonyms
     from scheduler.simulate.workloads import Workload
 
-_STANDARD: Final = allowlist.WORDS | allowlist.KEYS | allowlist.PRIORITY_CLASSES
+_FAILURE_POLICY: Final = ("rules", "action", "onPodConditions", "type", "FailJob", "FailIndex", "Count")
+"""The keys and values of a Job's podFailurePolicy that the simulation reads."""
+_STANDARD: Final = allowlist.WORDS.union(allowlist.KEYS, allowlist.PRIORITY_CLASSES, _FAILURE_POLICY)
 _SIZE: Final = re.compile(r"[0-9.]{1,15}(b|[kmgtp]b?)?", re.IGNORECASE)
 
 

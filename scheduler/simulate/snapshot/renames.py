@@ -282,7 +282,8 @@ class Renames:
         return self._names.name(kinds.NODE if self.kind == "CSINode" else _kind(self.kind), name)
 
     def _workload_key(self, kind: str, namespace: str, name: str) -> list[str]:
-        return [kind, self._names.name(kinds.NAMESPACE, namespace), self._names.name(_kind(kind), name)]
+        names = self._names
+        return [allowed_value(names, kind), names.name(kinds.NAMESPACE, namespace), names.name(_kind(kind), name)]
 
     def _priority_class(self, name: str) -> str:
         return name if name in allowlist.PRIORITY_CLASSES else self._names.name("priorityclass", name)

@@ -40,7 +40,11 @@ SCALES = {
 }
 TRAINER = description("""
     roles:
-    - template: spec.acmePod
+    - {name: acme-lead, template: spec.acmePod, labels: {acme.com/role: lead}}
+    - name: acme-rest
+      labels: {acme.com/role: rest}
+      after: {role: acme-lead}
+      template: spec.acmePod
       replicas: spec.size
       firstIndex: 0
       indexLabels: [acme.com/rank]
@@ -170,6 +174,17 @@ def test_exclusive_placement_survives(kind: str) -> None:
     assert "InterPodAffinity" in str(assert_same(inputs, save(*inputs)))
 
 
+@pytest.mark.parametrize("action", ["Ignore", "FailJob"])
+def test_a_pod_failure_policy_survives(action: str) -> None:
+    objects = documents("JobSet")
+    policy = {"rules": [{"action": action, "onPodConditions": [{"type": "DisruptionTarget", "status": "True"}]}]}
+    objects[0]["spec"]["replicatedJobs"][1]["template"]["spec"] |= {"backoffLimit": 1, "podFailurePolicy": policy}
+    inputs = [write("a.json", [*NODES, *dump(objects)])]
+    names = save(*inputs)
+    changed = assert_same(inputs, names, "--drain=n1", hidden=[f"--drain={names['node']['n1']}"])
+    assert bool(changed["findings"]) == (action == "FailJob")
+
+
 def test_a_rollout_finds_its_deployment() -> None:
     rollout = documents("Rollout")[0]
     source = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "acme-source"}}
@@ -238,12 +253,12 @@ class TestOwnKinds:
 
     def test_anonymizing_saves_the_roles_instead_and_says_so(self, capsys: pytest.CaptureFixture[str]) -> None:
         pods = running_pods([TRAINER, MINE])
-        source = write("a.json", [*NODES, TRAINER, stored(MINE), *pods[1:]])
+        source = write("a.json", [*NODES, TRAINER, stored(MINE), *pods[:-1]])
         names = save(source)
         assert "Trainer" not in content("hidden.tar.zst")
         anonymous = answer("-f=hidden.tar.zst", f"--drain={names['node']['n1']}")
         assert "--scale cannot change" in anonymous.pop("findings")[0]["message"]
-        assert len(anonymous["decisions"]) == 3
+        assert len(anonymous["decisions"]) == 4
         assert verdicts(anonymous, {}) == verdicts(answer(source, "--drain=n1"), names["node"])
         assert main(["simulate", source, "--snapshot=b.tar.zst", "--anonymize"]) == 0
         assert "warning: b.tar.zst: 1 of the custom workloads" in capsys.readouterr().err
