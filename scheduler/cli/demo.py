@@ -66,6 +66,7 @@ def _main(paths: Sequence[str], seed: int) -> int:
 
     gates, registry = FeatureGates(), all_plugins()
     manifests = read_manifests(paths)
+    manifests.declare(())
     manifests.declare([])
     world, notes = base_world(manifests)
     config = read_config("", gates=gates, registry=registry)

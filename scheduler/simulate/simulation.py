@@ -121,8 +121,9 @@ class Simulation:
             self.scheduler.pod_groups.on_preemption = self._decisions.add_group_preemption
         self._plugins = [plugin for each in self.scheduler.profiles.values() for plugin in each.plugins.values()]
         self._profile = next(iter(self.scheduler.profiles)) if takes_all else None
+        names = self._scheduler_names
         for item in map(self.adopted, admitted(objects)):
-            is_ours = isinstance(item, Pod) and item.spec.scheduler_name in self.scheduler.profiles
+            is_ours = isinstance(item, Pod) and item.spec.scheduler_name in names
             if not (is_ours and self._held.hold(item)):
                 self.cluster.put(item)
         VolumeControllerStandIn(self.cluster)
@@ -188,9 +189,8 @@ class Simulation:
         others = self._finish_groups()
         initial = (finding for finding in self._world.findings if finding not in retries.superseded)
         self.all_findings = list(dict.fromkeys([*initial, *self.findings]))
-        decisions = fates.decisions(
-            self._decisions, others, {each.subject for each in self.all_findings if each.is_failure}
-        )
+        failed = {finding.subject for finding in self.all_findings if finding.is_failure}
+        decisions = fates.decisions(self._decisions, others, failed)
         return with_reasons(self.scheduler, decisions) if self._details else decisions
 
     def workloads(self) -> list[WorkloadOutcome]:
@@ -221,11 +221,8 @@ class Simulation:
 
     def _pod_count(self) -> int:
         """Return the number of pods that exist or that rollouts create."""
-        return (
-            len(self.cluster.list(PODS))
-            + len(self._held)
-            + sum(each.replicas for each in self._world.rollouts.values())
-        )
+        new = sum(workload.replicas for workload in self._world.rollouts.values())
+        return len(self.cluster.list(PODS)) + len(self._held) + new
 
     def _group_steps(self) -> list[Step]:
         """Return the turns of a scheduler of groups that does not use the queue."""

@@ -115,6 +115,13 @@ def test_recreates_victims(tmp_path, capsys):
     assert re.findall(r"^default/(\S+) +-> (\S+)", printed, re.MULTILINE) == [("web-0", "b"), ("urgent", "a")]
 
 
+def test_reports_unknown_kinds(tmp_path, capsys):
+    widget = {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "w"}, "spec": {"replicas": 2}}
+    (tmp_path / "in.json").write_text(json.dumps([node("a"), widget]))
+    assert run(str(tmp_path / "in.json")) == 0
+    assert "Widget" in capsys.readouterr().err
+
+
 def test_waits_for_a_long_device_search(tmp_path, capsys):
     """Five pairs of devices must each share a root. Proving that node a has only four takes a search."""
     objects = [gpus.device_class(), gpus.pod("p", named="pairs", schedulerName="berth")]

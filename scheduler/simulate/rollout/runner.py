@@ -96,7 +96,8 @@ class RolloutRunner:
         if rollout.is_complete:
             return Finding(FindingKind.NOTE, title, f"the rollout completes ({rollout.limits})")
         kind, cause = self._cause(rollout)
-        state = f"{new.available} of {rollout.wanted} pods done, {len(rollout.old)} old left"
+        wanted = f"{rollout.wanted} pod{'' if rollout.wanted == 1 else 's'}"
+        state = f"{new.available} of {wanted} done, {len(rollout.old)} old left"
         message = f"the rollout stops with {state} ({rollout.limits}): {cause}"
         return Finding(kind, title, message, max(rollout.wanted - new.available, 1))
 

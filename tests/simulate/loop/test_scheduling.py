@@ -101,3 +101,10 @@ class TestVolcano:
         )
         assert (end.fails, end.available, bool(end.messages("StuckRollout"))) == (fails, {"web": 2}, fails)
         assert list(end.fates.values()) == (["Unschedulable"] if fails else ["a", "a"])
+
+    @pytest.mark.parametrize(("policy", "available"), [("Parallel", 2), ("OrderedReady", 0)])
+    def test_a_gang_needs_a_stateful_set_that_creates_its_pods_together(self, simulate, conf, policy, available):
+        db = manifest("StatefulSet", "db", 2, {"podManagementPolicy": policy}, schedulerName="volcano")
+        db["metadata"]["annotations"] = {"scheduling.volcano.sh/group-min-member": "2"}
+        end = simulate([node("a")], conf, apply=[db])
+        assert (end.available, end.fails) == ({"db": available}, not available)
