@@ -27,7 +27,8 @@ if TYPE_CHECKING:
 
 _FAILURE_POLICY: Final = ("rules", "action", "onPodConditions", "type", "FailJob", "FailIndex", "Count")
 """The keys and values of a Job's podFailurePolicy that the simulation reads."""
-_STANDARD: Final = allowlist.WORDS.union(allowlist.KEYS, allowlist.PRIORITY_CLASSES, _FAILURE_POLICY)
+_VENDORS: Final = {name.partition("/")[0] for name in allowlist.RESOURCE_NAMES if name.endswith("/gpu")}
+_STANDARD: Final = allowlist.WORDS.union(allowlist.KEYS, allowlist.PRIORITY_CLASSES, _FAILURE_POLICY, _VENDORS)
 _SIZE: Final = re.compile(r"[0-9.]{1,15}(b|[kmgtp]b?)?", re.IGNORECASE)
 
 

@@ -121,16 +121,20 @@ class Selector:
 
     def _map(self, value: dict[str, Any], tree: FieldTree, kept: Any) -> dict[str, Any]:
         result = dict(kept) if isinstance(kept, dict) else {}
-        for name, child in tree.children.items():
-            if name != ANY and name.endswith(ANY):
-                prefix = name.removesuffix(ANY)
-                part = {key[len(prefix) :]: item for key, item in value.items() if str(key).startswith(prefix)}
-                result |= {prefix + key: item for key, item in self._select(part, child, None).items()}
         for key, item in value.items():
             if (subtree := _merged(tree.children.get(key), tree.children.get(ANY))) is not None:
                 name = key if key in tree.children else self._rename(str(key), False)
                 if (selected := self._select(item, subtree, result.get(name))) is not None:
                     result[name] = selected
+        prefixes = (name.removesuffix(ANY) for name in tree.children if name != ANY and name.endswith(ANY))
+        for prefix in sorted(prefixes, reverse=True):  # a prefix comes after the longer ones that it covers
+            part = {key[len(prefix) :]: item for key, item in value.items() if str(key).startswith(prefix)}
+            child = tree.children[prefix + ANY]
+            if child.children or child.sinks != {TESTED}:
+                result = {prefix + key: item for key, item in self._select(part, child, None).items()} | result
+            else:  # The keys may be counted.
+                missing = len(part) - sum(key.startswith(prefix) for key in result)
+                result |= {f"{prefix}{OMITTED}-{index}": OMITTED for index in range(missing)}
         return result
 
     def _copied(self, value: Any, sinks: set[Sink]) -> Any:

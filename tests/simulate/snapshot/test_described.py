@@ -338,6 +338,11 @@ OPTIONS = {
                     spec: {{template: {{spec: {{serviceAccountName: hunter2, tolerations: [{{key: acme}}]}}}}}}""",
     "SparkApplication": """
         type: Python
+        sparkConf:
+          spark.driver.resource.gpu.amount: "1"
+          spark.driver.resource.gpu.vendor: nvidia.com
+          spark.driver.resource.gpu.discoveryScript: hunter2
+          spark.kubernetes.driver.label.acme.com/team: acme
         executor: {gpu: {name: acme.com/gpu, quantity: 1}, memory: 2G, labels: {acme: acme}}""",
     "Rollout": "strategy: {canary: {stableMetadata: {labels: {acme: acme-stable}, annotations: {token: hunter2}}}}",
 }
