@@ -38,6 +38,8 @@ def planted(type_: inspect.Type, text: str) -> Any:
             return type_.cls(**{field.name: planted(field.type, text) for field in type_.fields})
         case inspect.CollectionType():
             return (planted(type_.item_type, text),)
+        case inspect.TupleType():
+            return tuple(planted(each, text) for each in type_.item_types)
         case inspect.DictType():
             return dict.fromkeys((text, *KNOWN_KEYS), planted(type_.value_type, text))
         case _:
