@@ -78,16 +78,20 @@ class _Kubelet(HollowKubelet):
     def __init__(self, api: ApiClient) -> None:
         super().__init__(api)
         self.lost: set[str] = set()
+        self._started: set[str] = set()
 
     def _handle(self, pod: Object) -> None:
         metadata = pod["metadata"]
-        if pod["spec"]["nodeName"] in self.lost:
+        is_terminating = "deletionTimestamp" in metadata
+        # A pod can have several events while it is Pending, and a second start would give it a second address.
+        if pod["spec"]["nodeName"] in self.lost or (metadata["uid"] in self._started and not is_terminating):
             return
-        if metadata.get("deletionTimestamp") and "statefulset.kubernetes.io/pod-name" in metadata["labels"]:
+        if is_terminating and "statefulset.kubernetes.io/pod-name" in metadata["labels"]:
             # Budgets track evictions by name. If the name returns before the disruption controller has seen the pod
             # terminate, the new pod counts as disrupted for two minutes.
             wait_until("the budget to see an eviction", lambda: not self._is_disrupted(metadata), timeout=TIMEOUT)
         super()._handle(pod)
+        self._started.add(metadata["uid"])
 
     def _is_disrupted(self, metadata: Object) -> bool:
         path = f"/apis/policy/v1/namespaces/{metadata['namespace']}/poddisruptionbudgets"
