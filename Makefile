@@ -10,6 +10,7 @@ NODES ?= 5
 PARALLEL ?= 2
 PORT := 10259
 SETS ?= 300
+SCENARIOS ?= 200
 FAULTS ?= 1000
 FUZZ_SECONDS ?= 60
 KUBERNETES ?= 1.31 1.32 1.33 1.34 1.35 1.36
@@ -30,7 +31,7 @@ endif
 .DEFAULT_GOAL := help
 .PHONY: help run venv dev test check lint format types contracts unit conformance e2e tools cluster cluster-down kind \
 	bench bench-micro bench-previous sessions coverage lock manifests krew image clean \
-	test-all test-older prerequisites smoke chaos fuzz kind-down workloads gangs e2e-long node
+	test-all test-older prerequisites smoke chaos fuzz kind-down workloads outcomes gangs e2e-long node
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "; print "usage: make TARGET [NAME=VALUE ...]\n"} \
@@ -129,6 +130,9 @@ sessions: $(VENV)/.dev ## Berth through all sessions recorded with kube-schedule
 
 workloads: $(VENV)/.dev ## SETS=300 generated sets of workloads: simulated pods against those of the real controllers
 	$(BIN)/python -m e2e.workloads --sets $(SETS) --seed $(SEED)
+
+outcomes: $(VENV)/.dev ## SCENARIOS=200 generated changes: simulated end state and verdict against a real control plane
+	$(BIN)/python -m e2e.outcomes --scenarios $(SCENARIOS) --seed $(SEED)
 
 gangs: $(VENV)/.dev ## Berth through all gang scenarios recorded with kube-scheduler
 	$(BIN)/python -m e2e.gangs check
