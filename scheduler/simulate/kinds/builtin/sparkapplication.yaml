@@ -55,7 +55,7 @@ spec:
       spec:
         nodeSelector: ${with_prefix(spec.sparkConf, 'spark.kubernetes.node.selector.')}
     - metadata:
-        labels: {sparkoperator.k8s.io/launched-by-spark-operator: "true"}
+        labels: {sparkoperator.k8s.io/launched-by-spark-operator: "true", spark-app-name: "${metadata.name}"}
       spec:
         restartPolicy: Never
         nodeSelector: ${spec.nodeSelector}
