@@ -1,4 +1,4 @@
-"""Tests the built-in descriptions against values that the real operators produce. docs/workload-kinds.md has the method."""
+"""Tests the built-in descriptions against what the operators create. docs/workload-kinds.md has the comparison."""
 
 from __future__ import annotations
 
@@ -175,6 +175,13 @@ def test_a_ray_jobs_submitter_joins_the_gang_but_not_its_minimum() -> None:
     assert groups(world)["ray-x-pg"]["spec"]["minMember"] == 3
 
 
+@pytest.mark.parametrize(("minimum", "is_reported"), [({}, True), ({"minAvailable": 2}, False)])
+def test_a_launcher_that_waits_for_its_own_gang_is_reported(minimum: dict[str, int], is_reported: bool) -> None:
+    policy = {"schedulingPolicy": {"queue": "ml"} | minimum}
+    world = world_of([sample("MPIJob", launcherCreationPolicy="WaitForWorkersReady", runPolicy=policy)])
+    assert any(each.hides_pods and "waits for the launcher" in each.message for each in world.findings) == is_reported
+
+
 def runtime_patch(pod_spec: dict[str, Any] | None = None, **metadata: Any) -> dict[str, Any]:
     job = {"name": "node", "template": {"spec": {"template": {"spec": pod_spec or {}}}}}
     template = {"metadata": metadata, "spec": {"replicatedJobs": [job]}}
@@ -235,6 +242,7 @@ def test_spark_reads_its_pods_from_spark_conf() -> None:
         }
     )
     assert requests(driver.spec.containers) == {"spark-kubernetes-driver": {"cpu": "250m", "memory": "7680Mi"}}
+    assert driver.metadata.labels["spark-app-name"] == "x"
     assert [pod.spec.node_name for pod in executors] == ["n2"] * 3
     assert requests(executors[0].spec.containers) == {
         "spark-kubernetes-executor": {"cpu": "3", "memory": "10Gi", "nvidia.com/gpu": "2"}

@@ -60,5 +60,14 @@ spec:
   scale:
   - {when: worker, name: worker, field: worker.replicas}
   findings:
+  - when: >-
+      spec.launcherCreationPolicy == 'WaitForWorkersReady' and worker.replicas
+      and default(policy.minAvailable, worker.replicas + 1) > worker.replicas
+      and (worker.template.spec.schedulerName == 'volcano' or policy.queue
+      or metadata.annotations['scheduling.volcano.sh/queue-name'])
+    type: HidesPods
+    message: >-
+      its launcher waits for workers whose gang waits for the launcher, which is not simulated; set
+      runPolicy.schedulingPolicy.minAvailable to the number of workers
   - when: spec.runPolicy.managedBy not in ['', 'kubeflow.org/mpi-operator'] and spec.runPolicy.managedBy != null
     message: spec.runPolicy.managedBy leaves its pods to another controller; they are simulated as if they ran here
