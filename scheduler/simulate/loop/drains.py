@@ -16,7 +16,7 @@ from scheduler.client.kinds import NODES, PODS
 from scheduler.simulate.controllers.removal import Owners, drained_from
 from scheduler.simulate.findings import Finding, FindingKind, abbreviated
 from scheduler.simulate.rollout.availability import is_available
-from scheduler.simulate.rollout.budgets import NOT_SCALABLE, BudgetIndex, required_pods
+from scheduler.simulate.rollout.budgets import NOT_SCALABLE, BudgetIndex, assumed_scalable, required_pods
 from scheduler.simulate.storage.ephemeral import delete_pod
 from scheduler.simulate.whatif.pods import belongs_to_node
 from scheduler.simulate.world import key_of
@@ -59,7 +59,7 @@ class Drains:
     def __init__(self, view: ControllerView, cluster: MemoryCluster, replacements: Replacements) -> None:
         self._view, self._cluster, self._replacements = view, cluster, replacements
         self._budgets: dict[Key, _Budget] = {}
-        self._invalid: list[Finding] = []
+        self._doubts: list[Finding] = []
         if view.initial.draining:
             world = view.world()
             self._index = BudgetIndex(world)
@@ -93,7 +93,7 @@ class Drains:
 
     def findings(self) -> Iterator[Finding]:
         """Yield the budgets that block the drain, and the workloads whose pods are on a drained node again."""
-        yield from self._invalid
+        yield from self._doubts
         for key, budget in self._budgets.items():
             yield from self._blocked(f"PodDisruptionBudget {'/'.join(key)}", budget)
         if self._view.initial.drained:
@@ -117,12 +117,15 @@ class Drains:
         workloads = {workload.key: workload for workload in world.workloads}
         for key, budget in self._budgets.items():
             budget.healthy = sum(map(is_available, selected[key]))
+            subject = f"PodDisruptionBudget {'/'.join(key)}"
             try:
                 budget.required = required_pods(budget.source, selected[key], workloads)
             except ValueError as exc:
                 budget.required = -1
-                subject = f"PodDisruptionBudget {'/'.join(key)}"
-                self._invalid.append(Finding(FindingKind.NOT_SIMULATED, subject, f"it is invalid: {exc}"))
+                self._doubts.append(Finding(FindingKind.NOT_SIMULATED, subject, f"it is invalid: {exc}"))
+            for kind in assumed_scalable(budget.source, selected[key]) if budget.required is not None else ():
+                message = f"{kind} is assumed to have a scale subresource; without one, the budget blocks the drain"
+                self._doubts.append(Finding(FindingKind.NOT_SIMULATED, subject, message))
 
     def _blocked(self, subject: str, budget: _Budget) -> Iterator[Finding]:
         world = self._view.world()

@@ -131,11 +131,24 @@ def required_pods(
         return sum(map(is_available, pods)) - budget.status.disruptions_allowed
     if isinstance(spec.min_available, int):
         return scaled(limit, 0)
-    expected = _expected(pods, workloads)
+    # The status of a stored budget shows whether the disruption controller found a custom resource's scale.
+    has_failed = budget.metadata.creation_timestamp and not budget.status.expected_pods and _custom_kinds(pods)
+    expected = 0 if has_failed else _expected(pods, workloads)
     amount = scaled(limit, expected)
     if not expected:
         return None
     return amount if spec.max_unavailable is None else max(expected - amount, 0)
+
+
+def assumed_scalable(budget: PodDisruptionBudget, pods: list[Pod]) -> list[str]:
+    """Return the custom kinds whose scale subresource a new budget needs. The input does not show if they have one."""
+    needs_scale = budget.spec.max_unavailable is not None or isinstance(budget.spec.min_available, str)
+    return _custom_kinds(pods) if needs_scale and not budget.metadata.creation_timestamp else []
+
+
+def _custom_kinds(pods: Iterable[Pod]) -> list[str]:
+    owners = filter(None, (controller_of(pod.metadata) for pod in pods))
+    return sorted({owner.kind for owner in owners if "." in owner.api_version})
 
 
 def _expected(pods: Iterable[Pod], workloads: Mapping[WorkloadKey, Workload]) -> int:
@@ -144,7 +157,7 @@ def _expected(pods: Iterable[Pod], workloads: Mapping[WorkloadKey, Workload]) ->
     for pod in pods:
         if (owner := controller_of(pod.metadata)) is None:
             continue
-        if owner.kind in (DAEMON_SET, JOB):
+        if owner.kind in (DAEMON_SET, JOB, "Node", "Pod"):
             return 0
         namespace, revision = key_of(pod)[0], pod.metadata.labels.get("pod-template-hash")
         deployment = (DEPLOYMENT, namespace, owner.name.removesuffix(f"-{revision}"))

@@ -94,3 +94,26 @@ def test_daemon_pods_and_uncordoned_nodes_do_not_count_as_occupied(simulate):
 def test_an_unready_predecessor_blocks_a_drained_stateful_pod(simulate):
     end = simulate([node("a"), node("b"), *workload("StatefulSet", "db", "ba", unready=[0])], "--drain=a")
     assert (end.fates, end.fails) == ({"db-1": "NotCreated"}, True)
+
+
+@pytest.mark.parametrize(
+    ("owner", "expected_pods", "blocked", "assumed"),
+    [
+        ("ray.io/v1 RayCluster", 0, True, False),
+        ("apps.kruise.io/v1alpha1 CloneSet", 1, False, False),
+        ("apps.kruise.io/v1alpha1 CloneSet", None, False, True),
+        ("v1 Pod", None, True, False),
+    ],
+)
+def test_max_unavailable_needs_a_scale_subresource(simulate, owner, expected_pods, blocked, assumed):
+    api_version, kind = owner.split()
+    reference = {"apiVersion": api_version, "kind": kind, "name": "x", "controller": True}
+    pod = running("worker", "a", metadata={"labels": {"app": "x"}, "ownerReferences": [reference]})
+    limit = budget("x", maxUnavailable=1)
+    if expected_pods is None:
+        limit["metadata"] = {"name": "x"}
+    else:
+        limit["status"] = {"expectedPods": expected_pods}
+    end = simulate([node("a"), node("b"), pod, limit], "--drain=a")
+    assert (end.fails, "scalable controller" in end.messages("BlockedDrain")) == (blocked, blocked)
+    assert ("assumed to have a scale subresource" in end.messages("NotSimulated")) == assumed
