@@ -160,6 +160,7 @@ class Simulation:
             self._kubelets.step,
             *(controllers if self._has_controllers else []),
             lambda: scheduling.step(until=lambda: self._has_controllers and cluster.removed),
+            replacements.retry,
             *self._group_steps(),
             *([rollouts.step] if rollouts is not None else []),
             retries.step,

@@ -76,7 +76,7 @@ class World:
     - `draining`: the pods that are still on those nodes, because a disruption budget has to allow their eviction.
     - `evicted`: the pods that drains evicted without asking a budget, as they were before.
     - `removed`: the pods that were evicted or lost their node. A replacement has the same key.
-    - `job_disruptions`: the number of such removals, by Job.
+    - `job_disruptions`: the number of such removals that each Job has yet to count.
     - `rollouts`: the workloads whose controllers would replace outdated pods.
     - `waits_for`: for a new pod of an OrderedReady StatefulSet or an ordered role, the pending pod that must run first.
     """

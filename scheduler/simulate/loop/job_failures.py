@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -19,20 +20,25 @@ if TYPE_CHECKING:
 
 
 class JobFailures:
-    """Deletes all pods of a Job once `world.job_disruptions` exceeds what it tolerates. They are then lost."""
+    """Deletes all pods of a Job once its evictions exceed what it tolerates. They are then lost."""
 
     def __init__(self, view: ControllerView, decisions: Decisions) -> None:
         self._view, self._decisions = view, decisions
         self._failed: set[WorkloadKey] = set()
+        self._disruptions: Counter[WorkloadKey] = Counter()
 
     def step(self) -> bool:
         """Fail the Jobs that are over their limit. Return whether there were any."""
-        world, before = self._view.latest, len(self._failed)
-        for key, count in list(world.job_disruptions.items()):
+        if not self._view.latest.job_disruptions:
+            return False
+        world, before = self._view.world(), len(self._failed)
+        recent, world.job_disruptions = world.job_disruptions, Counter()
+        self._disruptions.update(recent)
+        for key in recent:
             job = world.index(Ownership).workload(key)
             if job is None or job.backoff_limit is None or key in self._failed:
                 continue
-            if job.progress.failed + count > job.backoff_limit:
+            if job.progress.failed + self._disruptions[key] > job.backoff_limit:
                 self._failed.add(key)
                 self._fail(job)
         return len(self._failed) > before

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from typing import TYPE_CHECKING, Final
+from collections import Counter, defaultdict
+from typing import TYPE_CHECKING, Any, Final
 
 from msgspec.structs import replace
 
+from scheduler.api.conditions import is_terminal, is_terminating
 from scheduler.api.objects import Pod
 from scheduler.simulate.admission.create import try_create
 from scheduler.simulate.admission.errors import Rejection
+from scheduler.simulate.controllers.ownership import Ownership
 from scheduler.simulate.controllers.removal import Owners, restarted_by
 from scheduler.simulate.findings import Finding, FindingKind, abbreviated
 from scheduler.simulate.rollout.availability import is_available
@@ -24,6 +26,7 @@ if TYPE_CHECKING:
     from scheduler.simulate.loop.controller_view import ControllerView
     from scheduler.simulate.rollout.mirror import JournaledCluster
     from scheduler.simulate.rollout.runner import RolloutRunner
+    from scheduler.simulate.workloads import WorkloadKey
     from scheduler.simulate.world import Key, World
 
 _MAX_EVICTIONS_FROM_NODE: Final = 10
@@ -41,22 +44,36 @@ class Replacements:
         self.rollouts: RolloutRunner | None = None
         self._missing: dict[str, dict[Key, Pod]] = {}
         """The replacements that do not exist yet, by owner."""
+        self._untried: dict[str, None] = {}
+        """The owners that have lost a pod since their last turn."""
         self._tried_at = -1
         self._evictions: Counter[tuple[Key, str]] = Counter()
         self._cycles: dict[str, list[str]] = {}
         """The pods that are no longer replaced, by owner."""
 
     def step(self) -> bool:
-        """Replace the scheduler's victims, and create the missing pods. Return whether there were any."""
+        """Replace the scheduler's victims, and the pods that were evicted before. Return whether there were any."""
         victims, self._cluster.removed = self._cluster.removed, {}
-        if not victims and not (self._missing and self._tried_at != self._cluster.changes):
+        if not victims and not self._untried:
             return False
         world = self._view.world()
         for victim in victims.values():
             self.evicted(world, victim, f"{PREEMPTED} on {victim.spec.node_name}")
+        owners, self._untried = self._untried, {}
+        created = [self._create(world, owner) for owner in owners]
+        return bool(victims) or any(created)
+
+    def retry(self) -> bool:
+        """Submit the rejected and waiting replacements again. Return whether any was created.
+
+        It runs when the scheduler is idle, because a retry after each preemption would take quadratic time.
+        """
+        if not self._missing or self._tried_at == self._cluster.changes:
+            return False
+        world = self._view.world()
         created = [self._create(world, owner) for owner in list(self._missing)]
         self._tried_at = self._cluster.changes
-        return bool(victims) or any(created)
+        return any(created)
 
     def evicted(self, world: World, pod: Pod, cause: str) -> None:
         """Record the removal of a pod that is no longer in the world, and queue its replacement.
@@ -82,7 +99,7 @@ class Replacements:
                 self.rollouts.abandon(workload.key)
         elif not (self.rollouts is not None and workload is not None and self.rollouts.replace(workload.key, pod)):
             self._missing.setdefault(owner, {})[key] = successor
-            self._tried_at = -1
+            self._untried[owner] = None
 
     def findings(self) -> Iterator[Finding]:
         """Yield the replacements that were never created, and the cycles."""
@@ -105,7 +122,7 @@ class Replacements:
         before, obstacle = len(missing), ""
         for pod in pods:
             if controller is not None and is_ordered:
-                obstacle = obstacle or _unready_predecessor(controller, pod)
+                obstacle = obstacle or _unready_predecessor(world, controller, pod)
             result = Rejection(obstacle, "") if obstacle else try_create(world, pod, strict=False)
             key = key_of(pod)
             world.removed[key] = replace(world.removed[key], obstacle="" if isinstance(result, Pod) else result.message)
@@ -122,10 +139,28 @@ def _ordinal(controller: Controller, pod: Pod) -> int:
     return int(controller.slot_of(pod) or 0)
 
 
-def _unready_predecessor(controller: Controller, pod: Pod) -> str:
+class _Unready:
+    """A world index of each workload's pods that are not available."""
+
+    def __init__(self, world: World) -> None:
+        self._ownership = world.index(Ownership)
+        self.pods: dict[WorkloadKey, dict[Key, Pod]] = defaultdict(dict)
+        for pod in world.pods.values():
+            self.changed(None, pod)
+
+    def changed(self, old: Any, new: Any) -> None:
+        for owner in self._ownership.owners(old) if isinstance(old, Pod) else ():
+            self.pods[owner].pop(key_of(old), None)
+        if isinstance(new, Pod) and not (is_available(new) or is_terminal(new) or is_terminating(new)):
+            for owner in self._ownership.owners(new):
+                self.pods[owner][key_of(new)] = new
+
+
+def _unready_predecessor(world: World, controller: Controller, pod: Pod) -> str:
     """Return why an OrderedReady StatefulSet does not create the pod yet, or ""."""
     ordinal = _ordinal(controller, pod)
-    unready = (each for each in controller.pods() if not is_available(each) and _ordinal(controller, each) < ordinal)
+    pods = world.index(_Unready).pods[controller.workload.key].values()
+    unready = (each for each in pods if _ordinal(controller, each) < ordinal)
     first = min(unready, key=lambda each: _ordinal(controller, each), default=None)
     return "" if first is None else _waits_for(first)
 

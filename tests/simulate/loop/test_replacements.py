@@ -3,7 +3,17 @@
 import pytest
 
 from scheduler.simulate.loop import replacements
-from tests.simulate.loop.clusters import manifest, new_pod, node, priority_class, quota, running, stored, workload
+from tests.simulate.loop.clusters import (
+    budget,
+    manifest,
+    new_pod,
+    node,
+    priority_class,
+    quota,
+    running,
+    stored,
+    workload,
+)
 
 ON_A = {"nodeSelector": {"kubernetes.io/hostname": "a"}}
 URGENT = new_pod("urgent", cpu=4, priority=9, **ON_A)
@@ -152,3 +162,20 @@ def test_earlier_failures_of_a_job_count_too(simulate):
     job, *pods = workload("Job", "train", "a")
     job = stored("batch/v1", "Job", "train", job["spec"], status={"failed": 6})
     assert simulate([node("a"), node("b"), job, *pods], "--drain=a").fates == {"train-0": "Lost"}
+
+
+def test_rejected_replacements_are_not_submitted_after_each_preemption(simulate, monkeypatch):
+    requests, create = [], replacements.try_create
+    monkeypatch.setattr(replacements, "try_create", lambda *args, **kw: requests.append(1) or create(*args, **kw))
+    names = [f"n{index}" for index in range(20)]
+    victims = [workload("Deployment", name, [name], cpu=4, priorityClassName="gone", priority=0) for name in names]
+    dump = [*map(node, names), priority_class("other", 1), *(item for each in victims for item in each)]
+    end = simulate(dump, apply=[manifest("Deployment", "urgent", 20, cpu=4, priority=9)])
+    assert list(end.fates.values()).count("NotCreated") == 20
+    assert len(requests) <= 3 * 20
+
+
+def test_the_evictions_of_a_job_add_up_over_turns(simulate):
+    job = workload("Job", "train", "aab", {"backoffLimit": 1})
+    end = simulate([node("a"), node("b"), budget("train", minAvailable=2), *job], "--drain=a")
+    assert list(end.fates.values()) == ["Lost"] * 3
