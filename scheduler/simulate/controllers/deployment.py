@@ -33,9 +33,10 @@ class DeploymentController(Controller):
     def sync(self) -> None:
         """Scale the Deployment, unless a rollout has to do that."""
         self._register_rollout()
+        had_pods = self._ownership.has_had_pods(self.workload.key)  # Then it has a ReplicaSet, which is not paused.
         if self.workload.key in self.world.rollouts:
             self._ensure_replica_set(self._prototype)
-        elif self.workload.paused and self._paused_prototype is None:
+        elif self.workload.paused and self._paused_prototype is None and not had_pods:
             self.report(FindingKind.NOTE, "it is paused, so it creates no pods")
         else:
             self._scale()

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.simulate.loop.clusters import budget, node, running, workload
+from tests.simulate.loop.clusters import budget, node, quota, running, workload
 
 ANYWHERE = {"tolerations": [{"operator": "Exists"}]}
 
@@ -117,3 +117,9 @@ def test_max_unavailable_needs_a_scale_subresource(simulate, owner, expected_pod
     end = simulate([node("a"), node("b"), pod, limit], "--drain=a")
     assert (end.fails, "scalable controller" in end.messages("BlockedDrain")) == (blocked, blocked)
     assert ("assumed to have a scale subresource" in end.messages("NotSimulated")) == assumed
+
+
+@pytest.mark.parametrize("flag", ["--drain=a", "--without-node=a"])
+def test_a_paused_deployment_needs_its_rejected_replacement(simulate, flag):
+    end = simulate([node("a"), node("b"), quota(pods="0"), *workload("Deployment", "web", "a", {"paused": True})], flag)
+    assert (end.fates, end.fails) == ({"web-0": "NotCreated"}, True)
