@@ -155,7 +155,7 @@ class Simulation:
         replacements = Replacements(view, cluster, self._decisions)
         replacements.rollouts = rollouts = self._rollouts()
         drains, retries = Drains(view, cluster, replacements), QuotaRetries(view, cluster)
-        controllers = [replacements.step, JobFailures(view, self._decisions).step, drains.step]
+        controllers = [replacements.step, JobFailures(view, self._decisions, replacements).step, drains.step]
         steps: list[Step] = [
             self._kubelets.step,
             *(controllers if self._has_controllers else []),

@@ -16,14 +16,15 @@ from scheduler.simulate.world import Removal, key_of
 if TYPE_CHECKING:
     from scheduler.simulate.decisions import Decisions
     from scheduler.simulate.loop.controller_view import ControllerView
+    from scheduler.simulate.loop.replacements import Replacements
     from scheduler.simulate.workloads import Workload, WorkloadKey
 
 
 class JobFailures:
     """Deletes all pods of a Job once its evictions exceed what it tolerates. They are then lost."""
 
-    def __init__(self, view: ControllerView, decisions: Decisions) -> None:
-        self._view, self._decisions = view, decisions
+    def __init__(self, view: ControllerView, decisions: Decisions, replacements: Replacements) -> None:
+        self._view, self._decisions, self._replacements = view, decisions, replacements
         self._failed: set[WorkloadKey] = set()
         self._disruptions: Counter[WorkloadKey] = Counter()
 
@@ -52,7 +53,9 @@ class JobFailures:
         ownership = world.index(Ownership)
         ownership.put(replace(job, progress=replace(job.progress, finished=True)))
         obstacle = "the Job has failed, because evictions count toward its backoff limit"
-        for pod in ownership.pods(job.key):
+        pods = ownership.pods(job.key)
+        for pod in pods:
             delete_pod(world, pod)
-            self._decisions.outdated.add(key_of(pod))
-            world.removed[key_of(pod)] = Removal("deleted", job.title, obstacle, lost=True)
+        for key in (*map(key_of, pods), *self._replacements.cancel(job.title)):
+            self._decisions.outdated.add(key)
+            world.removed[key] = Removal("deleted", job.title, obstacle, lost=True)

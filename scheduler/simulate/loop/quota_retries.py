@@ -8,6 +8,7 @@ from scheduler.api.admission import ResourceQuota
 from scheduler.api.devices import ResourceClaimTemplate
 from scheduler.simulate.admission.errors import Rejection
 from scheduler.simulate.admission.resource_claims import retry_claims
+from scheduler.simulate.controllers.ownership import Ownership
 from scheduler.simulate.controllers.reconcile import controller_for
 from scheduler.simulate.findings import Finding, FindingKind
 from scheduler.simulate.rollout.availability import is_available
@@ -45,13 +46,15 @@ class QuotaRetries:
         if not may_help or self._tried_at == self._cluster.changes:
             return False
         world = self._view.world()
-        created = [self._retry(controller_for(world, workload), finding) for workload, finding in self._short]
+        ownership = world.index(Ownership)
+        short = ((ownership.workload(workload.key) or workload, finding) for workload, finding in self._short)
+        created = [self._retry(controller_for(world, workload), finding) for workload, finding in short]
         self._tried_at = self._cluster.changes
         return retry_claims(world) or any(created)
 
     def _retry(self, controller: Controller, finding: Finding) -> bool:
         current = self.superseded.get(finding, finding)
-        if current is None:
+        if current is None or controller.workload.progress.finished:
             return False
         left, reason = current.pods, ""
         for slot in controller.missing()[:left]:

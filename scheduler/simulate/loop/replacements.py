@@ -101,6 +101,11 @@ class Replacements:
             self._missing.setdefault(owner, {})[key] = successor
             self._untried[owner] = None
 
+    def cancel(self, owner: str) -> list[Key]:
+        """Stop submitting an owner's missing replacements, and return them."""
+        self._untried.pop(owner, None)
+        return list(self._missing.pop(owner, ()))
+
     def findings(self) -> Iterator[Finding]:
         """Yield the replacements that were never created, and the cycles."""
         removed = self._view.latest.removed

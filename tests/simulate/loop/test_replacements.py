@@ -179,3 +179,10 @@ def test_the_evictions_of_a_job_add_up_over_turns(simulate):
     job = workload("Job", "train", "aab", {"backoffLimit": 1})
     end = simulate([node("a"), node("b"), budget("train", minAvailable=2), *job], "--drain=a")
     assert list(end.fates.values()) == ["Lost"] * 3
+
+
+@pytest.mark.parametrize("budgets", [[], [budget("train", minAvailable=2)]])
+def test_a_failed_job_does_not_use_the_quota_that_its_pods_release(simulate, budgets):
+    job = workload("Job", "train", "aab", {"backoffLimit": 0})
+    end = simulate([node("a"), node("b"), quota(pods="2"), *budgets, *job], "--drain=a")
+    assert (end.available, [row["node"] for row in end.rows.values()]) == ({"train": 0}, [None] * 3)
