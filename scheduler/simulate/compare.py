@@ -180,7 +180,7 @@ def _side(name: str, decisions: Sequence[PodDecision], simulation: Simulation) -
         scheduled=counts[SCHEDULED],
         pending=len(decisions) - sum(counts[status] for status in (SCHEDULED, GATED, LOST, DELETED)),
         gated=counts[GATED],
-        lost=sum(finding.kind is FindingKind.LOST_POD for finding in simulation.findings),
+        lost=sum(finding.pods for finding in simulation.findings if finding.kind is FindingKind.LOST_POD),
         evicted=sum(len(decision.victims) for decision in decisions) + len(_evictions(simulation.volcano)),
         balance=balance(simulation),
         volcano=simulation.volcano,

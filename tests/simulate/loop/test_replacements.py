@@ -1,8 +1,11 @@
 """Victims are recreated by their owners."""
 
+import json
+
 import pytest
 
 from scheduler.simulate.loop import replacements
+from tests.cli.runs import Run
 from tests.simulate.loop.clusters import (
     budget,
     manifest,
@@ -186,3 +189,9 @@ def test_a_failed_job_does_not_use_the_quota_that_its_pods_release(simulate, bud
     job = workload("Job", "train", "aab", {"backoffLimit": 0})
     end = simulate([node("a"), node("b"), quota(pods="2"), *budgets, *job], "--drain=a")
     assert (end.available, [row["node"] for row in end.rows.values()]) == ({"train": 0}, [None] * 3)
+
+
+def test_a_comparison_counts_each_lost_pod(tmp_path, capsys):
+    run, dump = Run(tmp_path, capsys), [node("a"), node("b"), *workload("Job", "train", "aab", {"backoffLimit": 0})]
+    assert run("-f", run.write("dump.json", json.dumps(dump)), "--drain=a", "--compare", "-o", "json") == 0
+    assert json.loads(run.out)["b"]["lost"] == 3
