@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from scheduler.api.objects import Namespace, PersistentVolumeClaim, Pod, PriorityClass
 from scheduler.api.volcano import OPEN, PENDING, ROOT_QUEUE
@@ -14,6 +14,7 @@ from scheduler.simulate.admission.create import try_create
 from scheduler.simulate.admission.errors import AdmissionError, ForbiddenError, Rejection
 from scheduler.simulate.admission.plugins import AdmissionPlugins
 from scheduler.simulate.cluster_world import ClusterWorld
+from scheduler.simulate.findings import Finding, FindingKind
 from scheduler.simulate.volcano.job_objects import job_claims, job_group, task_pods
 from scheduler.simulate.volcano.job_spec import read_job
 from scheduler.simulate.volcano.objects import objects_of, to_stored, with_identity
@@ -21,12 +22,13 @@ from scheduler.simulate.world import key_of
 from scheduler.volcano.kinds import JOBS, POD_GROUPS, QUEUES
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from collections.abc import Callable, Container, Iterator
 
     from scheduler.client.memory import MemoryCluster
-    from scheduler.simulate.findings import Finding
     from scheduler.simulate.volcano.job_spec import Job, TaskSpec
-    from scheduler.simulate.world import World
+    from scheduler.simulate.world import Key, World
+
+_FINAL_ACTIONS: Final = ("AbortJob", "TerminateJob", "CompleteJob")
 
 
 class _Missing(NamedTuple):
@@ -50,6 +52,7 @@ class JobController:
         self._world: ClusterWorld | None = None
         self.findings: list[Finding] = world.findings
         self._missing: list[_Missing] = []
+        self._jobs: list[Job] = []
         self._classes = list(world.of(PriorityClass).values())
         owned = {
             (group.metadata.namespace, owner.name): group.metadata.name
@@ -60,6 +63,7 @@ class JobController:
         for key, stored in objects_of(world, JOBS).items():
             job = read_job(stored)
             if job.active and job.spec.scheduler_name == scheduler_name:
+                self._jobs.append(job)
                 uid = job.metadata.uid
                 named_as_job = not uid or key in objects_of(world, POD_GROUPS)
                 try:
@@ -118,6 +122,17 @@ class JobController:
         for missing in self._missing:
             reason = _obstacle(cluster, missing, before_enqueue=before_enqueue)
             yield from ((pod, reason) for pod in missing.pods)
+
+    def policy_findings(self, removed: Container[Key]) -> Iterator[Finding]:
+        """Yield the policies that the `removed` pods would trigger. One that ends its Job is a failure."""
+        for job in self._jobs:
+            namespace, name = job.metadata.namespace, job.metadata.name
+            for task in job.spec.tasks:
+                pods = ((namespace, f"{name}-{task.name}-{index}") for index in range(task.replicas))
+                if (action := job.spec.eviction_action(task)) and (count := sum(key in removed for key in pods)):
+                    message = f"an eviction in its task {task.name} triggers {action}, which is not simulated"
+                    subject, ends = f"Job {namespace}/{name}", action in _FINAL_ACTIONS
+                    yield Finding(FindingKind.NOT_SIMULATED, subject, message, count, hides_pods=ends)
 
 
 def _create_claims(world: World, job: Job) -> str:

@@ -26,6 +26,14 @@ class DependsOn(Model, frozen=True, kw_only=True):
     iteration: str = ""
 
 
+class Policy(Model, frozen=True, kw_only=True):
+    """The action that the controller takes on an event. The event "*" matches all."""
+
+    action: str = ""
+    event: str = ""
+    events: tuple[str, ...] = ()
+
+
 class TaskSpec(Model, frozen=True, kw_only=True):
     """The replicas of one pod template."""
 
@@ -35,6 +43,7 @@ class TaskSpec(Model, frozen=True, kw_only=True):
     template: Pod = field(default_factory=Pod)
     depends_on: DependsOn = field(default_factory=DependsOn)
     partition_policy: dict[str, Any] | None = None
+    policies: tuple[Policy, ...] = ()
 
     @property
     def minimum(self) -> int:
@@ -59,6 +68,12 @@ class JobSpec(Model, frozen=True, kw_only=True):
     tasks: tuple[TaskSpec, ...] = ()
     volumes: tuple[JobVolume, ...] = ()
     network_topology: dict[str, Any] | None = None
+    policies: tuple[Policy, ...] = ()
+
+    def eviction_action(self, task: TaskSpec) -> str:
+        """Return the action on the eviction of a task's pod, or "". The task's policies come first."""
+        policies = (*task.policies, *self.policies)
+        return next((each.action for each in policies if {"PodEvicted", "*"} & {each.event, *each.events}), "")
 
 
 class _State(Model, frozen=True, kw_only=True):

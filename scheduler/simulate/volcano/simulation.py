@@ -114,6 +114,7 @@ class VolcanoSimulation(Simulation):
 
     def _finish_groups(self) -> list[PodDecision]:
         self.findings += self.jobs.findings[self._job_findings_from :]
+        self.findings += self.jobs.policy_findings(self._view.latest.removed)
         if self._idle_sessions >= _MAX_IDLE_SESSIONS and self.runner.retries.next_due == math.inf:
             message = f"the phases of its PodGroups still changed after the limit of {_MAX_IDLE_SESSIONS} idle sessions"
             self.findings.append(Finding(FindingKind.UNSETTLED, f"schedulerName {self._name}", message))

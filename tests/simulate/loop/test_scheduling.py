@@ -6,7 +6,7 @@ import pytest
 
 from scheduler import sdk
 from scheduler.simulate.loop import scheduling
-from tests.simulate.loop.clusters import manifest, new_pod, node, stored, workload
+from tests.simulate.loop.clusters import manifest, new_pod, node, pod_spec, running, stored, workload
 
 GANGS = "--feature-gates=GenericWorkload=true"
 CONFIG = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration"}
@@ -108,3 +108,25 @@ class TestVolcano:
         db["metadata"]["annotations"] = {"scheduling.volcano.sh/group-min-member": "2"}
         end = simulate([node("a")], conf, apply=[db])
         assert (end.available, end.fails) == ({"db": available}, not available)
+
+    @pytest.mark.parametrize(
+        ("of_job", "of_task", "reported", "fails"),
+        [
+            ([{"event": "PodEvicted", "action": "AbortJob"}], [], True, True),
+            ([], [{"events": ["PodFailed", "PodEvicted"], "action": "TerminateJob"}], True, True),
+            ([{"event": "*", "action": "AbortJob"}], [{"event": "PodEvicted", "action": "RestartJob"}], True, False),
+            ([{"event": "TaskCompleted", "action": "CompleteJob"}], [], False, False),
+        ],
+    )
+    def test_an_eviction_that_ends_a_job_fails_the_drain(self, simulate, conf, of_job, of_task, reported, fails):
+        version = "batch.volcano.sh/v1alpha1"
+        task = {"name": "w", "replicas": 1, "template": {"spec": pod_spec()}, "policies": of_task}
+        job = stored(version, "Job", "train", {"tasks": [task], "policies": of_job})
+        metadata = {
+            "ownerReferences": [{"apiVersion": version, "kind": "Job", "name": "train", "controller": True}],
+            "annotations": {"scheduling.k8s.io/group-name": "train-uid-train", "volcano.sh/task-spec": "w"},
+        }
+        dump = [node("a"), node("b"), job, running("train-w-0", "a", metadata=metadata, schedulerName="volcano")]
+        end = simulate(dump, conf, "--drain=a")
+        assert (end.fails, "triggers" in end.messages("NotSimulated")) == (fails, reported)
+        assert not simulate(dump, conf, "--drain=b").findings
