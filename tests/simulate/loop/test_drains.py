@@ -123,3 +123,10 @@ def test_max_unavailable_needs_a_scale_subresource(simulate, owner, expected_pod
 def test_a_paused_deployment_needs_its_rejected_replacement(simulate, flag):
     end = simulate([node("a"), node("b"), quota(pods="0"), *workload("Deployment", "web", "a", {"paused": True})], flag)
     assert (end.fates, end.fails) == ({"web-0": "NotCreated"}, True)
+
+
+def test_unready_pods_go_first_and_pods_without_an_owner_last(simulate):
+    bare = running("notebook", "a", metadata={"labels": {"app": "web"}})
+    web = workload("Deployment", "web", "aa", unready=[1])
+    end = simulate([node("a"), node("b"), budget("web", minAvailable=2), bare, *web], "--drain=a")
+    assert list(end.fates.items()) == [("web-1", "b"), ("web-0", "b"), ("notebook", "Lost")]

@@ -161,6 +161,13 @@ def test_evictions_count_toward_the_backoff_limit_of_a_job(simulate, spec, drain
     assert (f"{drained + 1} pods deleted; the Job has failed" in end.messages("LostPod")) == fails
 
 
+@pytest.mark.parametrize(("limit", "fates"), [(0, ["Lost"] * 2), (1, ["b"])])
+def test_only_a_backoff_limit_of_zero_per_index_fails_a_job(simulate, limit, fates):
+    spec = {"completionMode": "Indexed", "completions": 2, "backoffLimitPerIndex": limit}
+    end = simulate([node("a"), node("b"), *workload("Job", "train", "ab", spec)], "--drain=a")
+    assert list(end.fates.values()) == fates
+
+
 def test_earlier_failures_of_a_job_count_too(simulate):
     job, *pods = workload("Job", "train", "a")
     job = stored("batch/v1", "Job", "train", job["spec"], status={"failed": 6})

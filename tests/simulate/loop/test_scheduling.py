@@ -6,6 +6,7 @@ import pytest
 
 from scheduler import sdk
 from scheduler.simulate.loop import scheduling
+from scheduler.simulate.volcano.simulation import VolcanoSimulation
 from tests.simulate.loop.clusters import manifest, new_pod, node, pod_spec, running, stored, workload
 
 GANGS = "--feature-gates=GenericWorkload=true"
@@ -77,6 +78,27 @@ def test_a_binding_cycle_that_hangs_is_a_failure(monkeypatch):
     assert (result["default/p"].node, [each.kind for each in result.findings]) == (None, ["Unsettled"])
 
 
+@pytest.mark.parametrize(("seconds", "on"), [(0.01, "a"), (3600, None)])
+def test_an_out_of_tree_permit_plugin_gets_real_time_to_allow_a_pod(monkeypatch, seconds, on):
+    monkeypatch.setattr(scheduling, "_PERMIT_SECONDS", 30 if on else 0.01)
+
+    class Approval(sdk.PermitPlugin):
+        name = "Approval"
+
+        def __init__(self, _args, handle):
+            self.handle = handle
+
+        def permit(self, cycle, node):
+            asyncio.get_running_loop().call_later(seconds, self.allow)
+            return sdk.Status(sdk.Code.WAIT), 600.0
+
+        def allow(self):
+            for pod in list(self.handle.waiting):
+                pod.allow(self.name)
+
+    assert sdk.simulate([node("a"), new_pod("p")], plugins={"Approval": Approval})["default/p"].node == on
+
+
 class TestVolcano:
     @pytest.fixture
     def conf(self, tmp_path):
@@ -130,3 +152,8 @@ class TestVolcano:
         end = simulate(dump, conf, "--drain=a")
         assert (end.fails, "triggers" in end.messages("NotSimulated")) == (fails, reported)
         assert not simulate(dump, conf, "--drain=b").findings
+
+    def test_phases_that_never_settle_are_a_failure(self, simulate, conf, monkeypatch):
+        monkeypatch.setattr(VolcanoSimulation, "_write_status", lambda _self: True)
+        end = simulate([node("a")], conf, apply=[new_pod("web", schedulerName="volcano")])
+        assert (end.fates, "limit of 10 idle sessions" in end.messages("Unsettled")) == ({"web": "a"}, True)
