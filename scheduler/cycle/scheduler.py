@@ -128,8 +128,6 @@ class Scheduler:
         self._running: asyncio.Task[None] | None = None
         self.paused: Callable[[], bool] = lambda: False
         """While this returns True, `run` starts no attempt."""
-        self.measures_plugins = True
-        """Whether attempts count and time their plugins and extension points."""
         self.blocked: dict[str, str] = {}
         """By profile name, why its attempts fail: a kind that one of its plugins requires is not synced."""
         self.handle: Handle | None = None
@@ -320,9 +318,8 @@ class Scheduler:
 
     def new_cycle(self, profile: Profile, pod: PodInfo) -> Cycle:
         """Return the context for an attempt."""
-        recorder = self._plugin_recorders[profile.name] if self.measures_plugins else None
-        sampled = self.measures_plugins and random.random() < SAMPLED
-        trace = None if self._journal is None else Trace()
+        recorder, trace = self._plugin_recorders[profile.name], None if self._journal is None else Trace()
+        sampled = random.random() < SAMPLED
         return Cycle(pod, self.state, profile.name, profile.extenders, recorder, sampled=sampled, trace=trace)
 
     def record(self, attempt: Attempted) -> None:

@@ -12,8 +12,7 @@ if TYPE_CHECKING:
 
 
 def tune_for_batch(scheduler: Scheduler) -> None:
-    """Turn off plugin metrics and Scheduled events, and start the fast path one pod earlier for replicated pods."""
-    scheduler.measures_plugins = False
+    """Turn off Scheduled events, and start the fast path one pod earlier for replicated pods."""
     scheduler.binding_cycle.records_events = False
 
     @cache

@@ -38,6 +38,15 @@ def test_decisions_do_not_change():
     assert {event.reason for event in tuned.cluster.events} == {"FailedScheduling"}
 
 
+def test_plugins_do_not_take_its_attempts_for_explanations():
+    """Coscheduling and CapacityScheduling tell an explanation by its missing recorder."""
+    recorders = []
+    made = simulation(*NODES, pod("p"), observe=lambda _entry, decision, *_: recorders.append(decision.cycle.recorder))
+    tune_for_batch(made.scheduler)
+    asyncio.run(made.run())
+    assert [recorder is not None for recorder in recorders] == [True]
+
+
 def test_only_the_first_replica_takes_the_full_path(monkeypatch):
     full_path, attempted = algorithm.FullPath, []
 
