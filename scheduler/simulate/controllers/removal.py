@@ -88,7 +88,11 @@ class Owners:
             return self._on_its_node(pod, renamed(pod, pod.metadata.name, self._world.uid()))
         if not ((controller.replaces_pods or controller.loses_pods) and self._is_eligible(pod, controller)):
             return None
-        return self._on_its_node(pod, controller.replacement(pod))
+        replacement = controller.replacement(pod)
+        if cause and controller.workload.template.spec.scheduling_gates and not replacement.spec.scheduling_gates:
+            message = "the scheduling gates of its replacements are assumed to be removed, as those of its pods were"
+            not_simulated(self._world, controller.workload.title, message)
+        return self._on_its_node(pod, replacement)
 
     def _why_lost(self, pod: Pod, controller: Controller | None) -> str:
         """Return why nothing takes the pod's place although it is needed, or ""."""

@@ -66,7 +66,7 @@ class Fates:
         return list(rows.values())
 
     def findings(self, schedulers: Container[str], preempted: Iterable[Key]) -> Iterator[Finding]:
-        """Yield the pods that are lost, cannot start, or were `preempted` and name none of the `schedulers`."""
+        """Yield the pods that are lost, cannot start or stay gated, and the `preempted` ones of other `schedulers`."""
         owners = Owners(self._world)
         for removal, count in Counter(each for each in self._world.removed.values() if each.lost).items():
             pods_lost = "" if removal.owner.startswith("Pod ") else f"{count:,} pod{'' if count == 1 else 's'} "
@@ -76,11 +76,15 @@ class Fates:
             blocked.setdefault((owners.title_of(pod), reason), []).append(pod.metadata.name)
         for (subject, reason), names in blocked.items():
             yield Finding(FindingKind.NOT_STARTED, subject, f"{abbreviated(names)} cannot start: {reason}", len(names))
+        replacements = filter(None, (self._cluster.get(PODS, *key) for key in self._world.removed))
+        gated = (pod for pod in replacements if pod.spec.scheduling_gates and not pod.spec.node_name)
+        for subject, count in Counter(map(owners.title_of, gated)).items():
+            message = "the replacements of its evicted pods have a scheduling gate, whose removal is not simulated"
+            yield Finding(FindingKind.NOT_SIMULATED, subject, message, count, hides_pods=True)
         pods = filter(None, (self._cluster.get(PODS, *key) for key in sorted(preempted)))
         foreign = (pod for pod in pods if not pod.spec.node_name and pod.spec.scheduler_name not in schedulers)
-        for (subject, name), count in Counter(
-            (owners.title_of(pod), pod.spec.scheduler_name) for pod in foreign
-        ).items():
+        by_scheduler = Counter((owners.title_of(pod), pod.spec.scheduler_name) for pod in foreign)
+        for (subject, name), count in by_scheduler.items():
             message = f"no profile has the schedulerName {name}, so {count:,} of its evicted pods stay without a node"
             yield Finding(FindingKind.NO_SCHEDULER, subject, message, count)
 

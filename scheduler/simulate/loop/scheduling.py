@@ -52,6 +52,8 @@ class Scheduling:
         self._counted_at = self._backoff_skipped_at = -1
         self._repeating: dict[str, str] = {}
         """The names of the pods that have reached `_MAX_RETRIES`, by UID."""
+        self._misfit = ""
+        """The latest pod that found no node while others waited at Permit, and why."""
         self._hung = False
 
     async def step(self, until: Callable[[], object] = lambda: False) -> bool:
@@ -68,6 +70,8 @@ class Scheduling:
                 set_aside.append(entry)
                 continue
             scheduler.attempt(entry)
+            if scheduler.waiting and entry.rejectors and not scheduler.state.is_assumed(entry.pod.uid):
+                self._misfit = f"{entry.pod.key}: {entry.last_message}"
             await self._yield_to_binding()
             await scheduler.evicted()
             self.on_attempt()
@@ -100,6 +104,7 @@ class Scheduling:
         pending = self._scheduler.unscheduled
         if names := sorted(name for uid, name in self._repeating.items() if pending.get(uid) is not None):
             message = f"it would retry these pods without end, and bind none: {abbreviated(names)}"
+            message += f"; the last to find no node was {self._misfit}" if self._misfit else ""
             yield Finding(FindingKind.UNSETTLED, "the scheduler", message, len(names))
         if self._hung and (count := self._scheduler.binding):
             message = f"a plugin did not finish within the limit of {_BINDING_SECONDS:g} seconds"

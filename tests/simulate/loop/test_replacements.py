@@ -202,3 +202,20 @@ def test_a_comparison_counts_each_lost_pod(tmp_path, capsys):
     run, dump = Run(tmp_path, capsys), [node("a"), node("b"), *workload("Job", "train", "aab", {"backoffLimit": 0})]
     assert run("-f", run.write("dump.json", json.dumps(dump)), "--drain=a", "--compare", "-o", "json") == 0
     assert json.loads(run.out)["b"]["lost"] == 3
+
+
+GATE = {"schedulingGates": [{"name": "example.com/approval"}]}
+
+
+def test_a_gated_replacement_fails_the_check(simulate):
+    dump = [node("a"), node("b"), *workload("ReplicaSet", "web", "a")]
+    end = simulate(dump, "--drain=a", apply=[manifest("ReplicaSet", "web", **GATE)])
+    assert (end.fails, end.fates) == (True, {"web-0": "Gated"})
+
+
+def test_a_gate_that_was_removed_before_is_assumed_to_be_removed_again(simulate):
+    web, *pods = workload("Deployment", "web", "a")
+    web["spec"]["template"]["spec"] |= GATE
+    end = simulate([node("a"), node("b"), web, *pods], "--drain=a")
+    assert (end.fails, end.fates) == (False, {"web-0": "b"})
+    assert "are assumed to be removed" in end.messages("NotSimulated")

@@ -26,6 +26,7 @@ def test_an_oversized_gang_does_not_starve_the_pods_behind_it(simulate):
     assert end.rows.pop("web")["status"] == "Scheduled"
     assert [row["status"] for row in end.rows.values()] == ["Unschedulable"] * 8
     assert "it would retry these pods without end" in end.messages("Unsettled")
+    assert "1 Insufficient cpu" in end.messages("Unsettled")
 
 
 @pytest.mark.parametrize(("minimum", "fate"), [(2, "a"), (4, "Unschedulable"), (None, "Unschedulable")])
