@@ -81,6 +81,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--base", required=True, metavar="COMMIT", help="the commit to compare with")
     parser.add_argument("--deployments", type=int, default=2_000, help="in the smaller input (default %(default)s)")
     parser.add_argument("--rounds", type=int, default=3, help="(default %(default)s)")
+    parser.add_argument("--small", action="store_true", help="skip the larger inputs, to afford more rounds")
     options = parser.parse_args(arguments)
     if min(options.deployments, options.rounds) < 1:
         parser.error("--deployments and --rounds must be at least 1")
@@ -90,7 +91,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
             check_out(options.base, directory / "base")
         except NoBaseError as exc:
             parser.error(f"cannot compare with {options.base}: {exc}")
-        print(table(measure(cases(options.base, directory / "base", options.deployments), options.rounds, directory)))
+        chosen = cases(options.base, directory / "base", options.deployments)[: 2 if options.small else None]
+        print(table(measure(chosen, options.rounds, directory)))
     return 0
 
 

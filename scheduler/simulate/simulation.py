@@ -13,7 +13,6 @@ from scheduler.assembly.build import assemble, connect
 from scheduler.assembly.errors import ManifestError
 from scheduler.assembly.extenders import without_binding
 from scheduler.client.kinds import NODES, PODS, REPLICA_SETS, UNFINISHED_PODS
-from scheduler.client.memory import MemoryWriter
 from scheduler.simulate.admission import admitted
 from scheduler.simulate.controllers.ownership import Ownership
 from scheduler.simulate.decisions import Decisions, PodDecision, unlogged
@@ -35,6 +34,7 @@ from scheduler.simulate.rollout.budgets import blocked_drains
 from scheduler.simulate.rollout.mirror import JournaledCluster
 from scheduler.simulate.rollout.ordered import HeldPods
 from scheduler.simulate.rollout.runner import RolloutRunner
+from scheduler.simulate.tuning import ImmediateWriter
 from scheduler.simulate.volume_controller import VolumeControllerStandIn
 from scheduler.simulate.workloads import DAEMON_SET
 from scheduler.simulate.world import World, key_of
@@ -108,7 +108,7 @@ class Simulation:
             without_binding(config),
             registry=registry,
             gates=gates,
-            writer=MemoryWriter(self.cluster),
+            writer=ImmediateWriter(self.cluster),
             source=source,
             random_source=random.Random(seed),
             details=details or scores,

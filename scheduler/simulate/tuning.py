@@ -6,9 +6,27 @@ from collections import Counter
 from functools import cache
 from typing import TYPE_CHECKING
 
+from scheduler.client.errors import BindConflictError, PodGoneError
+from scheduler.client.memory import MemoryWriter
+
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from scheduler.cache.shapes import PodShape
     from scheduler.cycle.scheduler import Scheduler
+
+
+class ImmediateWriter(MemoryWriter):
+    """Binds without a task, as the writer of a live cluster does."""
+
+    def bind_soon(self, namespace: str, name: str, uid: str, node: str, told: Callable[[bool], None]) -> bool:
+        """Bind the pod now. After a refusal, the caller's `bind` gets the error."""
+        try:
+            self._cluster.bind(namespace, name, uid, node)
+        except (BindConflictError, PodGoneError):
+            return False
+        told(True)
+        return True
 
 
 def tune_for_batch(scheduler: Scheduler) -> None:

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import asyncio
 
+from scheduler.client.kinds import PODS
+from scheduler.client.memory import MemoryCluster
 from scheduler.cycle import algorithm
-from scheduler.simulate.tuning import tune_for_batch
+from scheduler.simulate.tuning import ImmediateWriter, tune_for_batch
 from tests.builders import node, pod, pod_term
 from tests.simulate.admission.objects import HOST
 from tests.simulate.simulating import simulation
@@ -45,6 +47,17 @@ def test_plugins_do_not_take_its_attempts_for_explanations():
     tune_for_batch(made.scheduler)
     asyncio.run(made.run())
     assert [recorder is not None for recorder in recorders] == [True]
+
+
+def test_the_writer_binds_at_once_unless_the_cluster_refuses():
+    cluster, told = MemoryCluster([pod("p").build()]), []
+    writer = ImmediateWriter(cluster)
+    assert [writer.bind_soon("default", name, "", "n0", told.append) for name in ("p", "p", "gone")] == [
+        True,
+        False,
+        False,
+    ]
+    assert (told, cluster.get(PODS, "default", "p").spec.node_name) == ([True], "n0")
 
 
 def test_only_the_first_replica_takes_the_full_path(monkeypatch):
