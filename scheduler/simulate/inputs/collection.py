@@ -281,6 +281,12 @@ class Manifests:
                 before.add(place, item)
         before.findings = baseline.findings()
         before._expand()
+        # An object that a later input changes is part of the change, even if neither version can be simulated.
+        final = self.custom.objects
+        changed = {"/".join(key[2:]) for key, old in before.custom.objects.items() if final[key].value != old.value}
+        before.findings = [
+            each for each in before.findings if not (each.hides_pods and each.subject.rpartition(" ")[2] in changed)
+        ]
         return before
 
     def place_of(self, item: Model) -> str:

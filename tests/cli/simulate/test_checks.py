@@ -165,3 +165,14 @@ def dumped(manifest: str) -> str:
     value = yaml.safe_load(manifest)
     value["metadata"]["creationTimestamp"] = "2025-01-01T00:00:00Z"
     return json.dumps(value)
+
+
+@pytest.mark.parametrize(("nodes", "status"), [(1, 0), (99, 1)])
+def test_changing_an_object_that_was_not_simulated_before_is_a_new_failure(run: Run, nodes: int, status: int) -> None:
+    job = (
+        "{apiVersion: trainer.kubeflow.org/v1alpha1, kind: TrainJob, metadata: {name: t}, "
+        "spec: {runtimeRef: {name: missing}, trainer: {numNodes: COUNT}}}"
+    )
+    base = run.write("base", "{apiVersion: v1, kind: Node, metadata: {name: n1}}\n---\n" + job.replace("COUNT", "1"))
+    change = run.write("change", job.replace("COUNT", str(nodes)))
+    assert run("-f", base, "-f", change, "--fail-on", "new-pending") == status
