@@ -67,7 +67,6 @@ def _main(paths: Sequence[str], seed: int) -> int:
     gates, registry = FeatureGates(), all_plugins()
     manifests = read_manifests(paths)
     manifests.declare(())
-    manifests.declare([])
     world, notes = base_world(manifests)
     config = read_config("", gates=gates, registry=registry)
     demo = Demo(world.objects(), config, registry=registry, gates=gates, bound=_print_bound, seed=seed, world=world)

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from scheduler.client.transport.session import Session
 
 _METADATA_ONLY: Final = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
-_READ_ERRORS: Final = (ApiError, TransportError, msgspec.DecodeError)
+READ_ERRORS: Final = (ApiError, TransportError, msgspec.DecodeError)
 
 
 class UnknownTypeError(ReachError):
@@ -43,7 +43,7 @@ async def find_resource(session: Session, text: str) -> Resource[Any]:
     name, _, suffix = text.lower().partition(".")
     try:
         found = await discover(session, lambda group: not suffix or group in (suffix, suffix.partition(".")[2]))
-    except _READ_ERRORS as exc:
+    except READ_ERRORS as exc:
         raise ReachError(f"cannot look up the type {text!r} in the cluster: {exc}") from exc
     by_group: dict[str, Resource[Any]] = {}
     for served in found.served:
@@ -78,7 +78,7 @@ async def owned_uids(
             listed.add((group, kind))
             try:
                 known |= {meta.uid: meta for meta in await _list(session, group, kind, namespace)}
-            except _READ_ERRORS:
+            except READ_ERRORS:
                 unread.append(f"{kind}.{group}")
         uids = {owner.uid for owner in owners if owner.uid in known} - seen
         seen |= uids

@@ -10,9 +10,8 @@ import msgspec
 from scheduler.api import type_names
 from scheduler.api.meta import ObjectMeta  # noqa: TC001 - msgspec resolves annotations at run time
 from scheduler.api.owners import controller_of
-from scheduler.client.errors import ApiError, TransportError
 from scheduler.client.kinds import UNFINISHED_PODS, Resource
-from scheduler.remote.custom_workloads import owned_uids
+from scheduler.remote.custom_workloads import READ_ERRORS, owned_uids
 from scheduler.remote.leader import ReachError
 
 if TYPE_CHECKING:
@@ -22,7 +21,6 @@ if TYPE_CHECKING:
     from scheduler.client.transport.session import Session
 
 _INTERMEDIATE: Final = {type_names.DEPLOYMENT: type_names.REPLICA_SET, type_names.CRON_JOB: type_names.JOB}
-_READ_ERRORS: Final = (ApiError, TransportError, msgspec.DecodeError)
 
 
 class _Spec(msgspec.Struct, frozen=True, rename="camel"):
@@ -67,7 +65,7 @@ async def choose_pod(session: Session, kind: ObjectType, namespace: str, name: s
         if kind in _INTERMEDIATE:
             owners = await _children(session, _path(_INTERMEDIATE[kind], namespace), owners)
         pods = await _children(session, _pods_path(namespace), owners)
-    except _READ_ERRORS as exc:
+    except READ_ERRORS as exc:
         raise ReachError(f"cannot find the pods of {title}: {exc}") from exc
     conditions = workload.status.conditions or ()
     failure = "".join(f"; its controller reports: {one.message}" for one in conditions if one.type == "ReplicaFailure")
@@ -82,7 +80,7 @@ async def choose_custom_pod(session: Session, resource: Resource[Any], namespace
     try:
         workload = msgspec.json.decode(await session.request("GET", resource.path(namespace, name)), type=_Custom)
         everyone = msgspec.json.decode(await session.request("GET", _pods_path(namespace)), type=_List).items
-    except _READ_ERRORS as exc:
+    except READ_ERRORS as exc:
         raise ReachError(f"cannot find the pods of {title}: {exc}") from exc
     owned, unread = await owned_uids(session, workload.metadata, namespace, [pod.metadata for pod in everyone])
     pods = [pod for pod in everyone if pod.metadata.uid in owned and not pod.metadata.deletion_timestamp]

@@ -57,3 +57,8 @@ def abbreviated(names: list[str], shown: int = 3) -> str:
     """Join the first names, and count the rest."""
     more = len(names) - shown
     return ", ".join(names[:shown]) + (f" and {more:,} more" if more > 0 else "")
+
+
+def counted(count: int, one: str, many: str = "") -> str:
+    """Return "1 pod" or "2,000 pods". `many` is an irregular plural."""
+    return f"{count:,} {one if count == 1 else many or f'{one}s'}"

@@ -19,8 +19,8 @@ from scheduler.explain.pod_view import SCHEDULED as PLACED
 from scheduler.explain.views import Decision, Evaluation, PodView, Summary, SummaryPage
 from scheduler.server.page.document import Document, packed, report, unpacked
 from scheduler.simulate.decisions import ERROR, GATED, SCHEDULED, UNSCHEDULABLE, AllocatedDevice
+from scheduler.simulate.findings import counted
 from scheduler.simulate.report_summary import ReportSummary, summarize
-from scheduler.simulate.verdict import counted
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence

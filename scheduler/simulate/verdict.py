@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from scheduler.simulate.findings import FindingKind, abbreviated
+from scheduler.simulate.findings import FindingKind, abbreviated, counted
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -82,8 +82,3 @@ def label(kind: FindingKind) -> str:
 def short_workloads(workloads: Sequence[WorkloadOutcome]) -> list[WorkloadOutcome]:
     """Return the workloads that have fewer available pods than they want."""
     return [each for each in workloads if each.available < each.desired]
-
-
-def counted(count: int, one: str, many: str = "") -> str:
-    """Return "1 pod" or "2,000 pods". `many` is an irregular plural."""
-    return f"{count:,} {one if count == 1 else many or f'{one}s'}"

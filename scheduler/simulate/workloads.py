@@ -44,7 +44,7 @@ WorkloadKey = tuple[str, str, str]
 _Count = Annotated[int, msgspec.Meta(ge=0, le=2**31 - 1)]
 _Percent = Annotated[str, msgspec.Meta(pattern=r"^[0-9]{1,9}%$")]
 _Indexes = Annotated[str, msgspec.Meta(pattern=r"^([0-9]{1,10}(-[0-9]{1,10})?(,|$))*$")]
-_LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"
+LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"
 _GENERATION: Final = "deprecated.daemonset.template.generation"
 _DEFAULT_BACKOFF_LIMIT: Final = 6
 _FINISHED: Final = ("Complete", "Failed", "SuccessCriteriaMet", "FailureTarget")
@@ -293,7 +293,7 @@ def _read(value: dict[str, Any], place: str) -> Workload | None:
         template_pod,
         tuple(_claims(spec.volume_claim_templates, namespace)),
         owner.kind,
-        {key: text for key, text in meta.annotations.items() if key != _LAST_APPLIED},
+        {key: text for key, text in meta.annotations.items() if key != LAST_APPLIED},
         owner_name=owner.name,
         selector=_selector(kind, spec.selector, path),
         stored=meta.creation_timestamp is not None,
@@ -314,7 +314,7 @@ def _read(value: dict[str, Any], place: str) -> Workload | None:
         backoff_limit=_backoff_limit(spec) if kind in (JOB, CRON_JOB) else None,
         concurrency=found.spec.concurrency_policy,
     ).scaled(spec.parallelism if kind in (JOB, CRON_JOB) else spec.replicas)
-    applied = meta.annotations.get(_LAST_APPLIED)
+    applied = meta.annotations.get(LAST_APPLIED)
     return _with_last_applied(workload, template, applied) if applied else workload
 
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from scheduler.simulate.failures import Failures
-from scheduler.simulate.findings import Finding, FindingKind
+from scheduler.simulate.findings import Finding, FindingKind, counted
 from scheduler.simulate.outcomes import WorkloadOutcome
-from scheduler.simulate.verdict import CheckResult, Verdict, counted, describe
+from scheduler.simulate.verdict import CheckResult, Verdict, describe
 
 BLOCKED = Finding(FindingKind.BLOCKED_DRAIN, "PodDisruptionBudget a/web", "it allows no eviction")
 

@@ -7,9 +7,10 @@ from typing import TYPE_CHECKING, Final
 
 from scheduler.api.quantity_display import exact_quantity
 from scheduler.cli.simulate.findings import print_structured
+from scheduler.cli.simulate.output import STRUCTURED
 from scheduler.explain.text.grid import Grid, Part, Styled, show
 from scheduler.simulate.capacity import DEVICES
-from scheduler.simulate.verdict import counted
+from scheduler.simulate.findings import counted
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -30,7 +31,7 @@ def print_filling(
     verdict: Verdict | None = None,
 ) -> None:
     """Print a capacity estimate in the format that `-o` selects."""
-    if output not in ("table", "wide"):
+    if output in STRUCTURED:
         print_structured(output, filling, changes, findings, verdict)
     else:
         _table(filling, changes, wide=output == "wide")

@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from scheduler.cli.errors import FAILED, OK
-from scheduler.simulate.findings import FindingKind, abbreviated
-from scheduler.simulate.verdict import CheckResult, counted, describe
+from scheduler.simulate.findings import FindingKind, abbreviated, counted
+from scheduler.simulate.verdict import CheckResult, describe
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence

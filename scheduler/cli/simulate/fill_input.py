@@ -49,7 +49,7 @@ def read_fill_file(path: str, manifests: Manifests) -> Manifests:
     """Read a file with the namespace, WorkloadKinds and runtimes of `manifests`. Raises ManifestError."""
     found, custom = Manifests(), manifests.custom
     found.namespace = manifests.namespace
-    found.custom = custom.with_objects(each for each in custom.objects.values() if not custom.is_described(each.value))
+    found.custom = custom.with_objects(custom.used_objects())
     read_manifests([path], over=found).declare([])
     return found
 

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from scheduler.explain.text.grid import Grid, Part, Styled
 from scheduler.explain.text.groups import queue_parts
 from scheduler.explain.views import QueueList
-from scheduler.simulate.verdict import counted
+from scheduler.simulate.findings import counted
 
 if TYPE_CHECKING:
     from scheduler.simulate.group_report import GroupOutcome, GroupReport

@@ -82,7 +82,7 @@ def _yaml(outcome: Outcome) -> None:
 
 
 def _html(outcome: Outcome) -> None:
-    from scheduler.simulate.verdict import counted
+    from scheduler.simulate.findings import counted
 
     sys.stdout.flush()
     sys.stdout.buffer.write(outcome.html)

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from scheduler.api.conditions import is_terminating
+from scheduler.api.conditions import is_terminal, is_terminating
 from scheduler.api.objects import (
     PersistentVolumeClaim,
     Pod,
@@ -18,8 +18,9 @@ from scheduler.simulate.admission.errors import Rejection
 from scheduler.simulate.controllers.ownership import Ownership
 from scheduler.simulate.controllers.ranking import replica_order
 from scheduler.simulate.controllers.templates import as_submitted, matches_template, newest, renamed, with_labels
-from scheduler.simulate.findings import Finding, FindingKind
+from scheduler.simulate.findings import Finding, FindingKind, counted
 from scheduler.simulate.storage.ephemeral import delete_pod
+from scheduler.simulate.world import key_of
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -141,9 +142,7 @@ class Controller:
                 break
 
     def _never_created(self, count: int, reason: str) -> None:
-        self.report(
-            FindingKind.NOT_CREATED, f"{count:,} pod{'' if count == 1 else 's'} would never be created: {reason}", count
-        )
+        self.report(FindingKind.NOT_CREATED, f"{counted(count, 'pod')} would never be created: {reason}", count)
 
     def _register_rollout(self) -> None:
         workload, pods = self.workload, self.pods()
@@ -212,6 +211,15 @@ class Controller:
         created = try_create(self.world, pod, strict=strict)
         self._ownership.created += isinstance(created, Pod)
         return created
+
+    def _release_name(self, pod: Pod) -> Rejection | None:
+        """Delete a finished pod that has the new pod's name. Return the rejection if an unfinished one has it."""
+        if (existing := self.world.pods.get(key_of(pod))) is None:
+            return None
+        if not is_terminal(existing):
+            return Rejection(f'pods "{pod.metadata.name}" already exists', self.workload.kind)
+        delete_pod(self.world, existing)
+        return None
 
     def _delete(self, pod: Pod) -> None:
         delete_pod(self.world, pod)

@@ -4,19 +4,17 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from scheduler.api.conditions import is_terminal
 from scheduler.api.objects import Pod
-from scheduler.simulate.admission.errors import Rejection
 from scheduler.simulate.controllers.base import Controller, Slot
 from scheduler.simulate.controllers.stateful_set import claims_for, with_claim_volumes
 from scheduler.simulate.controllers.templates import with_labels
-from scheduler.simulate.storage.ephemeral import delete_pod
 from scheduler.simulate.world import key_of
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from scheduler.api.objects import PersistentVolumeClaim
+    from scheduler.simulate.admission.errors import Rejection
     from scheduler.simulate.workloads import Workload
     from scheduler.simulate.world import World
 
@@ -102,8 +100,4 @@ class NumberedRoleController(RoleController):
         return with_claim_volumes(pod, {claim.metadata.name: claim for claim in self.workload.claims})
 
     def _submit(self, pod: Pod) -> Pod | Rejection:
-        if (existing := self.world.pods.get(key_of(pod))) is not None:
-            if not is_terminal(existing):
-                return Rejection(f'pods "{pod.metadata.name}" already exists', self.workload.kind)
-            delete_pod(self.world, existing)
-        return super()._submit(pod)
+        return self._release_name(pod) or super()._submit(pod)

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from scheduler.api.conditions import find_condition, is_terminal
+from scheduler.api.conditions import find_condition
 from scheduler.api.objects import (
     LabelSelector,
     ObjectMeta,
@@ -26,7 +26,6 @@ from scheduler.simulate.findings import FindingKind
 from scheduler.simulate.revision import (
     REVISION_HASH,
 )
-from scheduler.simulate.storage.ephemeral import delete_pod
 from scheduler.simulate.workloads import (
     STATEFUL_SET,
 )
@@ -136,11 +135,7 @@ class StatefulSetController(Controller):
     def _submit(self, pod: Pod) -> Pod | Rejection:
         if (unready := self._first_unready) is not None and self.slot_of(unready) < self.slot_of(pod):
             return Rejection(f"OrderedReady waits for {unready.metadata.name}, which is not ready", STATEFUL_SET)
-        if (existing := self.world.pods.get(key_of(pod))) is not None:
-            if not is_terminal(existing):
-                return Rejection(f'pods "{pod.metadata.name}" already exists', STATEFUL_SET)
-            delete_pod(self.world, existing)
-        return super()._submit(pod)
+        return self._release_name(pod) or super()._submit(pod)
 
     def _delete(self, pod: Pod) -> None:
         super()._delete(pod)

@@ -267,8 +267,7 @@ class Manifests:
         )
         before = Manifests()
         before._kinds = self._kinds
-        used = (each for each in self.custom.objects.values() if not self.custom.is_described(each.value))
-        before.custom = self.custom.with_objects(used)
+        before.custom = self.custom.with_objects(self.custom.used_objects())
         for source, place, item in baseline.entries():
             if source != before._input:
                 before.begin(source)

@@ -7,11 +7,11 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from scheduler.simulate.findings import Finding, FindingKind
 from scheduler.simulate.inputs.harmless_kinds import is_harmless
+from scheduler.simulate.workloads import LAST_APPLIED
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-_LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"
 _TEMPLATES: Final = ("template", "tasks")
 _POD_COUNTS: Final = ("replicas", "currentNumberScheduled", "active", "running", "pending")
 """The status fields in which controllers count their pods."""
@@ -121,7 +121,7 @@ def _restates(old: dict[str, Any], new: dict[str, Any]) -> bool:
     if content_of(new) == content_of(old):
         return True
     try:
-        applied = json.loads(mapping_at(old, "metadata", "annotations").get(_LAST_APPLIED, ""))
+        applied = json.loads(mapping_at(old, "metadata", "annotations").get(LAST_APPLIED, ""))
     except (TypeError, ValueError, RecursionError):
         return False
     return isinstance(applied, dict) and content_of(new) == content_of(applied)

@@ -11,11 +11,11 @@ from scheduler.api.objects import ObjectMeta, OwnerReference
 from scheduler.api.owners import controller_of
 from scheduler.assembly.errors import ManifestError
 from scheduler.simulate.kinds.merging import applied
+from scheduler.simulate.workloads import LAST_APPLIED
 
 DocumentKey = tuple[str, str, str, str]
 """API group, kind, namespace and name."""
 
-LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"
 SAVED_REVISIONS: Final = "snapshot.berth.dev/template-revisions"
 
 

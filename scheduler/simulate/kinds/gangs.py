@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from msgspec.structs import replace
 
+from scheduler.api.volcano import GROUP_NAME
 from scheduler.simulate.kinds.expressions import ExpressionError, count, evaluate, render, text
 from scheduler.simulate.kinds.merging import patched
 from scheduler.simulate.kinds.roles import with_patches, with_template
@@ -24,7 +25,6 @@ _API_VERSIONS: Final = {
     "Coscheduling": "scheduling.x-k8s.io/v1alpha1",
     "Kubernetes": "scheduling.k8s.io/v1beta1",
 }
-_VOLCANO_ANNOTATION: Final = "scheduling.k8s.io/group-name"
 _COSCHEDULING_LABEL: Final = "scheduling.x-k8s.io/pod-group"
 
 
@@ -60,7 +60,7 @@ def form_gangs(
 
 def _group(pod: Pod, api: str) -> str:
     if api == "Volcano":
-        return pod.metadata.annotations.get(_VOLCANO_ANNOTATION, "")
+        return pod.metadata.annotations.get(GROUP_NAME, "")
     if api == "Coscheduling":
         return pod.metadata.labels.get(_COSCHEDULING_LABEL, "")
     return (pod.spec.scheduling_group.pod_group_name or "") if pod.spec.scheduling_group else ""
@@ -68,7 +68,7 @@ def _group(pod: Pod, api: str) -> str:
 
 def _membership(rule: GangRule, name: str) -> dict[str, Any]:
     if rule.api == "Volcano":
-        return {"metadata": {"annotations": {_VOLCANO_ANNOTATION: name}}}
+        return {"metadata": {"annotations": {GROUP_NAME: name}}}
     if rule.api == "Coscheduling":
         return {"metadata": {"labels": {_COSCHEDULING_LABEL: name}}}
     return {"spec": {"schedulingGroup": {"podGroupName": name}}}

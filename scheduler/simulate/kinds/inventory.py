@@ -66,6 +66,10 @@ class Inventory:
         descriptions = [(place, value) for place, value, _ in self._descriptions]
         return [*descriptions, *((each.place, each.value) for each in self.objects.values())]
 
+    def used_objects(self) -> list[Document]:
+        """Return the objects that described ones can refer to, such as runtimes."""
+        return [each for each in self.objects.values() if not self.is_described(each.value)]
+
     def with_objects(self, documents: Iterable[Document]) -> Inventory:
         """Return a copy with these objects, which has yet to be resolved."""
         other = copy(self)
@@ -84,7 +88,7 @@ class Inventory:
     def expand(self, value: dict[str, Any], place: str) -> Expansion:
         """Expand one more object as if it were new, without adding it. Raises ManifestError."""
         read = Document.read(place, {key: item for key, item in value.items() if key != "status"})
-        used = {key: each for key, each in self.objects.items() if not self.is_described(each.value)}
+        used = {each.key: each for each in self.used_objects()}
         return Resolution(self.catalog, used, self._workloads, ()).resolve(Document(place, read.value, read.metadata))
 
     def _new_resolution(self) -> Resolution:

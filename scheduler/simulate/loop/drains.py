@@ -16,7 +16,13 @@ from scheduler.client.kinds import NODES, PODS
 from scheduler.simulate.controllers.removal import Owners, drained_from
 from scheduler.simulate.findings import Finding, FindingKind, abbreviated
 from scheduler.simulate.rollout.availability import is_available
-from scheduler.simulate.rollout.budgets import NOT_SCALABLE, BudgetIndex, assumed_scalable, required_pods
+from scheduler.simulate.rollout.budgets import (
+    NOT_SCALABLE,
+    BudgetIndex,
+    assumed_scalable,
+    blocking_budget,
+    required_pods,
+)
 from scheduler.simulate.storage.ephemeral import delete_pod
 from scheduler.simulate.whatif.pods import belongs_to_node
 from scheduler.simulate.world import key_of
@@ -138,8 +144,7 @@ class Drains:
             reason = f"it requires {budget.required} available and has {budget.healthy}"
             reason += f", after {budget.evicted} evicted" if budget.evicted else ""
         if count := len(shared) + len(waiting):
-            message = f"blocks the eviction of {count} pod{'' if count == 1 else 's'}: {reason}"
-            yield Finding(FindingKind.BLOCKED_DRAIN, subject, message, count)
+            yield blocking_budget(subject, count, reason)
 
     def _returned(self) -> Iterator[Finding]:
         world = self._view.latest

@@ -23,7 +23,7 @@ from scheduler.simulate.decisions import (
     PodDecision,
     gated_pods,
 )
-from scheduler.simulate.findings import Finding, FindingKind, abbreviated
+from scheduler.simulate.findings import Finding, FindingKind, abbreviated, counted
 
 if TYPE_CHECKING:
     from collections.abc import Container, Iterable, Iterator
@@ -69,7 +69,7 @@ class Fates:
         """Yield the pods that are lost, cannot start or stay gated, and the `preempted` ones of other `schedulers`."""
         owners = Owners(self._world)
         for removal, count in Counter(each for each in self._world.removed.values() if each.lost).items():
-            pods_lost = "" if removal.owner.startswith("Pod ") else f"{count:,} pod{'' if count == 1 else 's'} "
+            pods_lost = "" if removal.owner.startswith("Pod ") else f"{counted(count, 'pod')} "
             yield Finding(FindingKind.LOST_POD, removal.owner, f"{pods_lost}{removal}", count)
         blocked: dict[tuple[str, str], list[str]] = {}
         for pod, reason in self._kubelets.blocked.values():

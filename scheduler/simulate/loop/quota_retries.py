@@ -10,7 +10,7 @@ from scheduler.simulate.admission.errors import Rejection
 from scheduler.simulate.admission.resource_claims import retry_claims
 from scheduler.simulate.controllers.ownership import Ownership
 from scheduler.simulate.controllers.reconcile import controller_for
-from scheduler.simulate.findings import Finding, FindingKind
+from scheduler.simulate.findings import Finding, FindingKind, counted
 from scheduler.simulate.rollout.availability import is_available
 
 if TYPE_CHECKING:
@@ -67,6 +67,6 @@ class QuotaRetries:
             left -= 1
         if left == current.pods:
             return False
-        message = f"{left:,} pod{'' if left == 1 else 's'} would never be created: {reason}"
+        message = f"{counted(left, 'pod')} would never be created: {reason}"
         self.superseded[finding] = Finding(finding.kind, finding.subject, message, left) if left else None
         return True

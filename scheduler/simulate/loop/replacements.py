@@ -13,7 +13,7 @@ from scheduler.simulate.admission.create import try_create
 from scheduler.simulate.admission.errors import Rejection
 from scheduler.simulate.controllers.ownership import Ownership
 from scheduler.simulate.controllers.removal import Owners, restarted_by
-from scheduler.simulate.findings import Finding, FindingKind, abbreviated
+from scheduler.simulate.findings import Finding, FindingKind, abbreviated, counted
 from scheduler.simulate.rollout.availability import is_available
 from scheduler.simulate.storage.ephemeral import delete_pod
 from scheduler.simulate.world import PREEMPTED, key_of
@@ -111,7 +111,7 @@ class Replacements:
         removed = self._view.latest.removed
         for owner, pods in self._missing.items():
             for reason, count in Counter(removed[key].obstacle for key in pods).items():
-                message = f"{count:,} evicted pod{'' if count == 1 else 's'} would not be recreated: {reason}"
+                message = f"{counted(count, 'evicted pod')} would not be recreated: {reason}"
                 yield Finding(FindingKind.NOT_CREATED, owner, message, count)
         for owner, names in self._cycles.items():
             message = f"its pods are preempted and recreated in a cycle: {abbreviated(names)}"

@@ -78,8 +78,13 @@ def blocked_drains(world: World, final_pods: Iterable[Pod]) -> Iterator[Finding]
             yield Finding(FindingKind.NOT_SIMULATED, subject, f"it is invalid: {exc}")
             continue
         if count:
-            message = f"blocks the eviction of {count} pod{'' if count == 1 else 's'}: {reason}"
-            yield Finding(FindingKind.BLOCKED_DRAIN, subject, message, count)
+            yield blocking_budget(subject, count, reason)
+
+
+def blocking_budget(subject: str, count: int, reason: str) -> Finding:
+    """Return the finding on a budget that refuses the eviction of `count` pods."""
+    message = f"blocks the eviction of {count} pod{'' if count == 1 else 's'}: {reason}"
+    return Finding(FindingKind.BLOCKED_DRAIN, subject, message, count)
 
 
 def _affected(world: World, final: Mapping[Key, Pod]) -> list[_Budget]:

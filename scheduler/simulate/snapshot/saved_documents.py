@@ -9,7 +9,8 @@ from msgspec.structs import replace
 
 from scheduler.api.decode import DecodeError, decode_as
 from scheduler.assembly.errors import ManifestError
-from scheduler.simulate.kinds.documents import LAST_APPLIED, SAVED_REVISIONS, Document
+from scheduler.simulate.kinds.documents import SAVED_REVISIONS, Document
+from scheduler.simulate.workloads import LAST_APPLIED
 
 if TYPE_CHECKING:
     from collections.abc import Callable
