@@ -28,7 +28,7 @@ _REAL = "real.json"
 
 @dataclass(frozen=True, kw_only=True)
 class Record:
-    """What happened on the real cluster.
+    """The recorded outcome of a change on a real cluster.
 
     `inputs` has the objects of each file for `-f`, and `flags` the what-if flags. `available` counts the ready pods
     of each workload after the change. The change is safe if there are no `failures`. `pods` is for the reader.

@@ -8,7 +8,7 @@ from scheduler.api.objects import OwnerReference  # noqa: TC001 - msgspec resolv
 
 
 class Role(msgspec.Struct, frozen=True):
-    """What sets a role of a described kind apart from a ReplicaSet.
+    """The settings in which a role of a described kind differs from a ReplicaSet.
 
     `controller` owns its pods, and `is_direct` is whether that is the described object. `pod_name` is the stem of the
     pods' names. `numbered` pods end in their index, which is also the value of their `index_labels`. With

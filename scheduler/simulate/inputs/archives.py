@@ -36,7 +36,7 @@ _ERRORS: Final[tuple[type[Exception], ...]] = (
     *(tarfile.TarError, zipfile.BadZipFile, zlib.error),
     *(EOFError, OSError, ValueError, NotImplementedError, RecursionError),
 )
-"""What the libraries raise for damaged input."""
+"""The exceptions that the archive and compression libraries raise for damaged input."""
 _SNAPSHOT_HEAD: Final = "snapshot.json"
 
 Members = dict[PurePosixPath, bytes | None]

@@ -18,7 +18,7 @@ _POD_COUNTS: Final = ("replicas", "currentNumberScheduled", "active", "running",
 
 
 class Identity(NamedTuple):
-    """What identifies an object across API versions. A missing namespace counts as "default"."""
+    """The identity of an object across API versions. A missing namespace counts as "default"."""
 
     group: str
     kind: str

@@ -43,7 +43,7 @@ class MissingObjectError(LookupError):
 
 @dataclass
 class Expansion:
-    """What an operator creates for an object. `templates` has each workload's pod template as JSON."""
+    """The workloads and objects that an operator creates. `templates` has each workload's pod template as JSON."""
 
     workloads: list[Workload] = field(default_factory=list)
     objects: list[dict[str, Any]] = field(default_factory=list)

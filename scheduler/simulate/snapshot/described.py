@@ -58,7 +58,7 @@ class DescribedInput:
 
 @dataclass
 class DescribedPart:
-    """What to write.
+    """The part of a snapshot that holds described kinds.
 
     - `manifests`: the descriptions and objects.
     - `expansions`: the workloads and objects of those that cannot be saved, and `notes` on that.

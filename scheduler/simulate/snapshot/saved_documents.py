@@ -22,7 +22,7 @@ STATE: Final = "berthSnapshot"
 
 
 class State(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
-    """What a snapshot records about a described object beside its fields."""
+    """The state of a described object that a snapshot saves beside its fields."""
 
     is_update: bool = False
     """Whether it is a manifest that applies over the preceding entry, its dump."""

@@ -1,4 +1,4 @@
-"""What the file of `--fill` may hold, and what it takes from the other input."""
+"""The contents that the file of `--fill` accepts, and the objects that it uses from the other input."""
 
 from __future__ import annotations
 
