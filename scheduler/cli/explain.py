@@ -8,7 +8,7 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
 from scheduler.api.type_names import NAMES, NODE, POD, POD_GROUP, ObjectType, find_type
-from scheduler.cli import groups
+from scheduler.cli import groups, local_profile, remote
 from scheduler.cli.errors import FAILED, OK, complain, note, warn
 from scheduler.cli.parsers import add_command
 from scheduler.escaping import escape_message
@@ -75,6 +75,7 @@ def add_parser(subparsers: SubParsers) -> None:
     which.add_argument("--recorded", action="store_true", help="show only the recorded attempt")
     which.add_argument("--fresh", action="store_true", help="show only a fresh evaluation")
     which.add_argument("--from-cluster", action="store_true", help="evaluate locally from the cluster's objects")
+    local_profile.add_flags(parser)
     groups.add_local_flags(parser)
     add_flags(parser)
 
@@ -91,7 +92,7 @@ def main(namespace: argparse.Namespace) -> int:
         return complain(problem)
     if kind == NODE:
         return groups.run(_explain_node(namespace))
-    return groups.run(_explain_group(namespace) if kind == POD_GROUP else _explain_pod(namespace, kind))
+    return groups.run(groups.explain_group(namespace) if kind == POD_GROUP else _explain_pod(namespace, kind))
 
 
 def _flag_conflict(namespace: argparse.Namespace) -> str:
@@ -107,15 +108,6 @@ def _flag_conflict(namespace: argparse.Namespace) -> str:
     if namespace.volcano_conf and not namespace.from_cluster:
         return "--volcano-conf applies only to explain podgroup, and to explain pod --from-cluster"
     return ""
-
-
-async def _explain_group(namespace: argparse.Namespace) -> int:
-    from scheduler.cli.remote import connection_of
-    from scheduler.explain.text.groups import group_parts
-
-    key = _namespace_and_name(namespace, await connection_of(namespace) if groups.uses_cluster(namespace) else None)
-    view = await groups.fetch(namespace, lambda scheduler: scheduler.pod_group(*key), lambda local: local.group(*key))
-    return groups.print_view(namespace, view, group_parts)
 
 
 async def _explain_node(namespace: argparse.Namespace) -> int:
@@ -140,7 +132,7 @@ async def _explain_pod(namespace: argparse.Namespace, kind: ObjectType | None) -
     from scheduler.remote.leader import NoSchedulerError
 
     connection = await connection_of(namespace)
-    pod_namespace, name = _namespace_and_name(namespace, connection)
+    pod_namespace, name = remote.namespace_and_name(namespace, connection)
     if kind != POD:
         try:
             name, summary = await _choose_pod(connection, kind or namespace.kind, pod_namespace, name)
@@ -169,11 +161,6 @@ async def _choose_pod(connection: Connection, kind: ObjectType | str, namespace:
         if isinstance(kind, str):
             return await choose_custom_pod(session, await find_resource(session, kind), namespace, name)
         return await choose_pod(session, kind, namespace, name)
-
-
-def _namespace_and_name(namespace: argparse.Namespace, connection: Connection | None) -> tuple[str, str]:
-    prefix, slash, name = namespace.name.rpartition("/")
-    return (prefix if slash else namespace.namespace or (connection.namespace if connection else "") or "default"), name
 
 
 async def _query_scheduler(

@@ -47,11 +47,12 @@ def run(command: Coroutine[None, None, int]) -> int:
     from scheduler.assembly.errors import ManifestError
     from scheduler.client.auth import AuthError
     from scheduler.config.errors import ConfigError
+    from scheduler.config.features import FeatureGateError
     from scheduler.remote.leader import ReachError
 
     try:
         return asyncio.run(command)
-    except (AuthError, ConfigError) as exc:
+    except (AuthError, ConfigError, FeatureGateError) as exc:
         return complain(exc)
     except (ReachError, ManifestError) as exc:
         return complain(exc, code=FAILED)
@@ -60,6 +61,15 @@ def run(command: Coroutine[None, None, int]) -> int:
 def uses_cluster(flags: argparse.Namespace) -> bool:
     """Return whether the command needs a kubeconfig."""
     return bool(flags.from_cluster or not flags.filename)
+
+
+async def explain_group(flags: argparse.Namespace) -> int:
+    """Run `berth explain podgroup` and return its exit status."""
+    from scheduler.explain.text.groups import group_parts
+
+    key = remote.namespace_and_name(flags, await remote.connection_of(flags) if uses_cluster(flags) else None)
+    view = await fetch(flags, lambda scheduler: scheduler.pod_group(*key), lambda local: local.group(*key))
+    return print_view(flags, view, group_parts)
 
 
 async def fetch(

@@ -62,6 +62,12 @@ async def connection_of(namespace: argparse.Namespace) -> Connection:
     return await connect(namespace.kubeconfig or None, context=namespace.context or None)
 
 
+def namespace_and_name(namespace: argparse.Namespace, connection: Connection | None) -> tuple[str, str]:
+    """Return the namespace and name of the object that NAME, -n and the kubeconfig context select."""
+    prefix, slash, name = namespace.name.rpartition("/")
+    return (prefix if slash else namespace.namespace or (connection.namespace if connection else "") or "default"), name
+
+
 def way_of(namespace: argparse.Namespace, connection: Connection) -> AbstractAsyncContextManager[Requests]:
     """Return a context manager that connects to the scheduler that the flags select. Entering may raise ReachError."""
     from scheduler.remote.direct import at_address
