@@ -200,7 +200,7 @@ def test_the_same_as_a_kubectl_plugin(
 
     command = [str(tools.binary("kubectl")), "berth", "pending", "-n", emptied]
     told = subprocess.run(command, capture_output=True, text=True, check=False, env=env, timeout=60)
-    assert (told.returncode, told.stdout) == (0, "No pods are waiting.\n"), told.stderr
+    assert (told.returncode, told.stdout.partition("\n")[0]) == (0, "None of Berth's pods are waiting."), told.stderr
     helped = subprocess.run([*command[:3], "--help"], capture_output=True, text=True, check=False, env=env, timeout=60)
     assert helped.stdout.startswith("usage: kubectl berth pending")
 

@@ -11,12 +11,12 @@ from scheduler.api.type_names import NAMES, NODE, POD, POD_GROUP, ObjectType, fi
 from scheduler.cli import groups, local_profile, remote
 from scheduler.cli.errors import FAILED, OK, complain, note, warn
 from scheduler.cli.parsers import add_command
-from scheduler.escaping import escape_message
 
 if TYPE_CHECKING:
     import argparse
     from collections.abc import Sequence
 
+    from scheduler.api.objects import Pod
     from scheduler.cli.parsers import SubParsers
     from scheduler.client.auth import Connection
     from scheduler.explain.explanation import PodExplanation
@@ -32,6 +32,7 @@ examples:
   berth explain pod big -n shop --fresh          show only a fresh evaluation
   berth explain pod web-1 --attempt 4711 -o json one recorded attempt in full
   berth explain pod web-1 --from-cluster         evaluate locally, without a running scheduler
+  berth explain pod web-1 --config kube.yaml     ... with the configuration of the pod's scheduler
   berth explain deploy/web -n shop               a workload's pending pod, or else its newest
   berth explain jobset/train -n ml               the same for any custom resource that owns pods
   berth explain podgroup train -n ml             why a Volcano gang waits, and what would admit it
@@ -40,8 +41,8 @@ examples:
   kubectl berth explain pod web-1 -n shop        the same as a kubectl plugin
 
 For a scheduled pod, shows the attempt that placed it. For a pending pod, shows the recorded attempt and a fresh
-evaluation; each suggestion is verified before it is printed. If no Berth scheduler is found, the command says so and
-evaluates the pod locally, with the same code, from the objects you can read.
+evaluation; each suggestion is verified before it is printed. For another scheduler's pod, or if Berth cannot be asked,
+the command shows the pod's status and evaluates it locally, with the same code, from the objects you can read.
 
 Exit status: 0 on success, 1 on failure (not found, unreachable or forbidden), 2 for invalid flags.
 """
@@ -49,14 +50,12 @@ Exit status: 0 on success, 1 on failure (not found, unreachable or forbidden), 2
 
 def add_parser(subparsers: SubParsers) -> None:
     """Add the subcommand's parser."""
-    from scheduler.cli.remote import PERMISSIONS, add_flags
-
     parser = add_command(
         subparsers,
         "explain",
         help="explain a pod's placement, or why it is pending and what would help",
         description="Ask the running scheduler what it decided, and why.",
-        epilog=_EPILOG + "\n" + PERMISSIONS,
+        epilog=_EPILOG + "\n" + remote.PERMISSIONS,
     )
     kind = parser.add_argument("kind", metavar="TYPE[/NAME]", help=f"what to explain: {_TYPES}")
     vars(kind)["completer"] = lambda **_: NAMES
@@ -77,7 +76,7 @@ def add_parser(subparsers: SubParsers) -> None:
     which.add_argument("--from-cluster", action="store_true", help="evaluate locally from the cluster's objects")
     local_profile.add_flags(parser)
     groups.add_local_flags(parser)
-    add_flags(parser)
+    remote.add_flags(parser)
 
 
 def main(namespace: argparse.Namespace) -> int:
@@ -98,6 +97,10 @@ def main(namespace: argparse.Namespace) -> int:
 def _flag_conflict(namespace: argparse.Namespace) -> str:
     if namespace.kind == "node" and (namespace.node or namespace.attempt is not None or namespace.from_cluster):
         return "--node, --attempt and --from-cluster apply only to explain pod"
+    if local_profile.is_given(namespace) and (
+        namespace.kind == "node" or namespace.recorded or namespace.attempt is not None
+    ):
+        return "--config and --feature-gates evaluate a pod or group locally, so no node or record can be shown"
     if namespace.attempt is not None and (namespace.fresh or namespace.from_cluster):
         return "--attempt selects a recorded attempt: omit --fresh and --from-cluster"
     if namespace.kind == "podgroup":
@@ -111,12 +114,11 @@ def _flag_conflict(namespace: argparse.Namespace) -> str:
 
 
 async def _explain_node(namespace: argparse.Namespace) -> int:
-    from scheduler.cli.remote import asking, connection_of
     from scheduler.cli.structured import as_json, as_yaml
     from scheduler.explain.text.grid import show
     from scheduler.explain.text.nodes import node_parts
 
-    async with asking(namespace, await connection_of(namespace)) as scheduler:
+    async with remote.asking(namespace, await remote.connection_of(namespace)) as scheduler:
         node = await scheduler.node(namespace.name)
         if namespace.output != "table":
             sys.stdout.write(as_json(node) if namespace.output == "json" else as_yaml(node))
@@ -127,11 +129,10 @@ async def _explain_node(namespace: argparse.Namespace) -> int:
 
 async def _explain_pod(namespace: argparse.Namespace, kind: ObjectType | None) -> int:
     """Explain a pod, or one of a workload's pods. Without `kind`, the type is looked up in the cluster."""
-    from scheduler.cli.remote import asking, connection_of
     from scheduler.remote.custom_workloads import UnknownTypeError
-    from scheduler.remote.leader import NoSchedulerError
 
-    connection = await connection_of(namespace)
+    local = local_profile.load(namespace) if _is_local(namespace) else None
+    connection = await remote.connection_of(namespace)
     pod_namespace, name = remote.namespace_and_name(namespace, connection)
     if kind != POD:
         try:
@@ -139,17 +140,63 @@ async def _explain_pod(namespace: argparse.Namespace, kind: ObjectType | None) -
         except UnknownTypeError as exc:
             return complain(f"cannot explain type {namespace.kind!r}: {exc}; berth explain --help lists the types")
         note(f"{summary}. Explaining pod/{name}.")
-    if namespace.from_cluster:
-        return _print(namespace, await _evaluate_locally(namespace, pod_namespace, name))
+    if local is not None:
+        from scheduler.cli.local_pods import evaluate_pod
+
+        return _print(namespace, await evaluate_pod(namespace, local, pod_namespace, name))
+    return _print(namespace, await _best_explanation(namespace, connection, pod_namespace, name))
+
+
+def _is_local(namespace: argparse.Namespace) -> bool:
+    return namespace.from_cluster or local_profile.is_given(namespace)
+
+
+async def _best_explanation(
+    namespace: argparse.Namespace, connection: Connection, pod_namespace: str, name: str
+) -> PodExplanation:
+    """Ask the scheduler about its own pod. Explain any other pod from what the caller can read. Raises ReachError."""
+    from scheduler.remote.leader import ReachError
+    from scheduler.remote.pods import get_pod
+
+    answer, problem = None, None
+    only_records = namespace.recorded or namespace.attempt is not None
     try:
-        async with asking(namespace, connection) as scheduler:
-            explanation = await _query_scheduler(scheduler, namespace, pod_namespace, name)
-    except NoSchedulerError as exc:
-        if namespace.recorded or namespace.attempt is not None:
+        async with remote.asking(namespace, connection) as scheduler:
+            answer = await _query_scheduler(scheduler, namespace, pod_namespace, name)
+    except ReachError as exc:
+        if only_records or not remote.may_go_without(namespace, exc):
             raise
-        print(f"{escape_message(str(exc))}\n{groups.LOCAL_NOTICE}", file=sys.stderr)
-        explanation = await _evaluate_locally(namespace, pod_namespace, name)
-    return _print(namespace, explanation)
+        problem = exc
+    if answer is not None and (only_records or (not answer.scheduler and answer.pod.state != "Unknown")):
+        return answer
+    if only_records:
+        raise ReachError(f"the scheduler has no record of pod {pod_namespace}/{name}")
+    try:
+        pod = await get_pod(connection, pod_namespace, name)
+    except ReachError as exc:
+        if answer is not None:
+            return answer
+        raise ReachError(f"{problem or f'the scheduler knows no pod {pod_namespace}/{name}'}\n{exc}") from exc
+    # The scheduler keeps the record of a pod that has finished or is gone. Another pod may have its name now.
+    if answer is not None and not answer.scheduler and (pod is None or pod.metadata.uid == answer.pod.uid):
+        return answer
+    if pod is None:
+        raise ReachError(f"the cluster has no pod {pod_namespace}/{name}: set its namespace with -n NAMESPACE")
+    if problem is not None:
+        remote.announce_local(problem)
+    return await _evaluate_or_report(namespace, pod, answer if answer is not None and answer.scheduler else None)
+
+
+async def _evaluate_or_report(namespace: argparse.Namespace, pod: Pod, answer: PodExplanation | None) -> PodExplanation:
+    """Evaluate a pod locally. If that is impossible, return the scheduler's answer, or else the pod's own status."""
+    from scheduler.assembly.errors import ManifestError
+    from scheduler.cli.local_pods import evaluate_pod, report_pod
+
+    try:
+        return await evaluate_pod(namespace, local_profile.load(namespace), pod.metadata.namespace, pod.metadata.name)
+    except ManifestError as exc:
+        remote.warn_not_evaluated(exc)
+        return answer or report_pod(pod)
 
 
 async def _choose_pod(connection: Connection, kind: ObjectType | str, namespace: str, name: str) -> tuple[str, str]:
@@ -165,19 +212,24 @@ async def _choose_pod(connection: Connection, kind: ObjectType | str, namespace:
 
 async def _query_scheduler(
     scheduler: DecisionsClient, namespace: argparse.Namespace, pod_namespace: str, name: str
-) -> PodExplanation:
-    """Build a pod's explanation from the running scheduler's responses."""
+) -> PodExplanation | None:
+    """Build a pod's explanation from the running scheduler's responses. Return None if it does not know the pod."""
+    from msgspec.structs import replace
+
     from scheduler.explain.explanation import explain
-    from scheduler.remote.leader import ReachError
 
     pod = await scheduler.pod(pod_namespace, name)
     if pod is None:
-        raise ReachError(f"the scheduler knows no pod {pod_namespace}/{name}: set its namespace with -n NAMESPACE")
+        return None
     decision = await _recorded_decision(scheduler, namespace, pod)
     evaluation = await _fresh_evaluation(scheduler, namespace, pod, decision, pod_namespace, name)
     now = evaluation.time if evaluation is not None else await _now(scheduler)
     compared = await _fetch_comparisons(scheduler, decision, namespace.node)
-    return explain(pod, time=now, decision=decision, evaluation=evaluation, asked=namespace.node, compared=compared)
+    answer = explain(pod, time=now, decision=decision, evaluation=evaluation, asked=namespace.node, compared=compared)
+    used = evaluation.decision.summary.profile if evaluation is not None else ""
+    if used and pod.profile and used != pod.profile:  # another scheduler placed it
+        return replace(answer, scheduler=pod.profile, assumed_profile=f"Berth's profile {used}")
+    return answer
 
 
 async def _now(scheduler: DecisionsClient) -> str:
@@ -232,29 +284,9 @@ async def _fresh_evaluation(
     return await scheduler.evaluation(pod_namespace, name)
 
 
-async def _evaluate_locally(namespace: argparse.Namespace, pod_namespace: str, name: str) -> PodExplanation:
-    """Evaluate the pod in this process, from the cluster's objects."""
-    from scheduler.api.objects import Pod
-    from scheduler.simulate.inputs.live import read_cluster
-    from scheduler.simulate.local_explain import evaluate_here
-
-    live = await read_cluster(namespace.kubeconfig, namespace.context)
-    if live.version.warning:
-        warn(live.version.warning)
-    pods = (one for one in live.objects if isinstance(one, Pod) and one.metadata.name == name)
-    if any(
-        (pod.metadata.namespace, pod.spec.scheduler_name) == (pod_namespace, namespace.volcano_scheduler_name)
-        for pod in pods
-    ):
-        return (await groups.load(namespace)).pod(pod_namespace, name)
-    for text in live.notes:
-        note(text)
-    return evaluate_here(live.objects, pod_namespace, name, asked=namespace.node)
-
-
 def _print(namespace: argparse.Namespace, explanation: PodExplanation) -> int:
     from scheduler.explain.explanation import story
 
     groups.print_view(namespace, explanation, lambda view: story(view, asked=namespace.node))
-    known = explanation.decision is not None or explanation.evaluation is not None
+    known = explanation.decision is not None or explanation.evaluation is not None or explanation.scheduler
     return OK if known or explanation.pod.placement else FAILED

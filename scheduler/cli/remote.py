@@ -5,7 +5,7 @@ from __future__ import annotations
 from contextlib import asynccontextmanager
 from typing import TYPE_CHECKING
 
-from scheduler.cli.errors import note
+from scheduler.cli.errors import note, warn
 from scheduler.cli.parsers import port
 
 if TYPE_CHECKING:
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
     from scheduler.client.auth import Connection
     from scheduler.remote.api_client import DecisionsClient
-    from scheduler.remote.leader import Requests
+    from scheduler.remote.leader import ReachError, Requests
 
 PERMISSIONS = """\
 RBAC permissions: those of your kubeconfig. The command finds Berth's pod by its Lease and connects by port forwarding,
@@ -100,3 +100,26 @@ async def asking(namespace: argparse.Namespace, connection: Connection) -> Async
         yield DecisionsClient(requests)
     finally:
         await requests.close()
+
+
+def may_go_without(namespace: argparse.Namespace, problem: ReachError) -> bool:
+    """Return whether the cluster's objects may stand in for a scheduler that is unreachable or denies access.
+
+    They do not if --server named the scheduler, or if it failed to answer a request that it accepted.
+    """
+    from scheduler.remote.api_client import ForbiddenError, RefusedError
+
+    return isinstance(problem, ForbiddenError) or not (namespace.server or isinstance(problem, RefusedError))
+
+
+def announce_local(problem: ReachError) -> None:
+    """Print why the scheduler was not asked."""
+    for line in str(problem).splitlines():
+        note(line)
+    note("Evaluating locally instead, from the objects you can read.")
+
+
+def warn_not_evaluated(problem: object) -> None:
+    """Print why a local evaluation is impossible."""
+    for line in str(problem).splitlines():
+        warn(f"not evaluated locally: {line}")

@@ -3,8 +3,12 @@
 from collections.abc import Sequence
 from typing import Final
 
+from msgspec.structs import replace
+
+from scheduler.api.objects import Pod
 from scheduler.explain.journey import describe_state, history, steps
 from scheduler.explain.places import ALONE
+from scheduler.explain.reported import report_of
 from scheduler.explain.text.ages import age
 from scheduler.explain.text.grid import Part, Styled
 from scheduler.explain.text.groups import group_parts, placement_parts
@@ -25,8 +29,12 @@ _SCHEDULED: Final = "Scheduled"
 class PodExplanation(View, frozen=True, kw_only=True):
     """An explanation of why a pod is on its node, or why it is pending.
 
-    `decision` is the recorded attempt, and `evaluation` the decision that would be made now. `source` is "recorded" or
-    "simulated". `compared` compares the chosen node with the runner-up and with any requested nodes.
+    `decision` is the recorded attempt, and `evaluation` the decision that would be made now. `source` is "recorded",
+    "simulated", or "reported" if only the pod itself could be read. `compared` compares the chosen node with the
+    runner-up and with any requested nodes.
+
+    Unless the pod's own scheduler answered, `scheduler` is its name, `reported` the reason that it wrote to the pod's
+    status, and `assumed_profile` the profile that the evaluation used in its place.
     """
 
     api_version: str
@@ -37,6 +45,9 @@ class PodExplanation(View, frozen=True, kw_only=True):
     decision: Decision | None = None
     evaluation: Evaluation | None = None
     compared: tuple[NodeComparison, ...] = ()
+    scheduler: str = ""
+    reported: str = ""
+    assumed_profile: str = ""
 
 
 def explain(
@@ -63,13 +74,22 @@ def explain(
     )
 
 
+def attributed(explanation: PodExplanation, pod: Pod, assumed_profile: str) -> PodExplanation:
+    """Add a pod's real scheduler and its report to an explanation that this scheduler did not give."""
+    name = pod.spec.scheduler_name
+    view = replace(explanation.pod, profile=name, created=pod.metadata.creation_timestamp or "")
+    return replace(explanation, pod=view, scheduler=name, reported=report_of(pod), assumed_profile=assumed_profile)
+
+
 def story(explanation: PodExplanation, *, asked: Sequence[str] = ()) -> list[Part]:
     """Render the explanation for a terminal."""
     pod, now = explanation.pod, explanation.time
     parts: list[Part] = []
     decision, evaluation = explanation.decision, explanation.evaluation
     placed = decision is not None and decision.summary.result == _SCHEDULED
-    if pod.yields_to or (not placed and (explanation.source == RECORDED or pod.state == _SCHEDULED)):
+    if explanation.scheduler:
+        parts += _owner_parts(explanation)
+    elif pod.yields_to or (not placed and (explanation.source == RECORDED or pod.state == _SCHEDULED)):
         parts.append(Styled(describe_state(pod, now), "bold"))
     if decision is not None:
         parts += _recorded_parts(explanation, decision, asked)
@@ -81,6 +101,31 @@ def story(explanation: PodExplanation, *, asked: Sequence[str] = ()) -> list[Par
         parts += _evaluation_parts(explanation, evaluation, asked, after="\n" if parts else "")
     parts += history(pod.history, now)
     return parts + (steps(decision.steps) if decision is not None else [])
+
+
+def _owner_parts(explanation: PodExplanation) -> list[Part]:
+    """Render the state of a pod whose own scheduler was not asked, and what that scheduler reports."""
+    pod, name = explanation.pod, explanation.scheduler
+    if pod.state == _SCHEDULED:
+        return [Styled(f"{pod.pod} is on {pod.node}; its scheduler is {name}", "bold")]
+    since = f", for {age(pod.created, explanation.time)}" if pod.created else ""
+    report = f"Its status says: {explanation.reported}" if explanation.reported else f"{name} has reported nothing."
+    return [Styled(f"{pod.pod} is pending{since}; its scheduler is {name}", "bold"), Styled(report)]
+
+
+def _assumption_parts(explanation: PodExplanation, evaluation: Evaluation) -> list[Part]:
+    """Render the assumed profile, and a warning if it finds a node for a pod that is still pending."""
+    if not explanation.assumed_profile:
+        return []
+    name = explanation.scheduler
+    parts: list[Part] = [Styled(f"Assuming that {name} uses {explanation.assumed_profile}.", "dim")]
+    decision = evaluation.decision
+    alone = evaluation.group is None and not decision.incomplete.startswith(ALONE)
+    if alone and explanation.pod.state != _SCHEDULED and decision.summary.result == _SCHEDULED:
+        doubt = "has not retried it yet, or has another profile: pass --config FILE"
+        doubt = doubt if explanation.reported else "is not running, or has not tried it yet"
+        parts.append(Styled(f"There is a node for it, so {name} {doubt}.", "yellow"))
+    return parts
 
 
 def _recorded_parts(explanation: PodExplanation, decision: Decision, asked: Sequence[str]) -> list[Part]:
@@ -101,7 +146,7 @@ def _evaluation_parts(
     recorded, fresh = explanation.decision, evaluation.decision
     simulated = explanation.source == SIMULATED
     title = "Evaluated locally, from the objects you can read" if simulated else "Fresh evaluation"
-    parts: list[Part] = [Styled(f"{after}{title}", "bold")]
+    parts: list[Part] = [Styled(f"{after}{title}", "bold"), *_assumption_parts(explanation, evaluation)]
     if evaluation.group is not None:
         return [*parts, Styled(f"{fresh.summary.message}\n"), *group_parts(evaluation.group)]
     if fresh.summary.result == _SCHEDULED and not fresh.feasible.names:  # a placed Volcano pod without a group

@@ -14,16 +14,19 @@ from scheduler.explain.text.pending import with_groups
 from scheduler.explain.views import Pending, PendingGroup
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from scheduler.cache.pods import PodInfo
     from scheduler.cycle.scheduler import Scheduler
     from scheduler.queue.entry import QueuedPod
 
 NOT_TRIED: Final = "not tried yet"
-_MAX_NAMES: Final = 100
+MAX_NAMES: Final = 100
 """The default maximum number of pods that a group lists by name."""
 
 
 def pending_view(
-    scheduler: Scheduler, now: float, *, names: int = _MAX_NAMES, selector: Selector = EVERYTHING
+    scheduler: Scheduler, now: float, *, names: int = MAX_NAMES, selector: Selector = EVERYTHING
 ) -> Pending:
     """Return pending pods grouped by profile, shape and rejecting plugins, largest group first.
 
@@ -43,9 +46,19 @@ def pending_view(
         time=format_time(now),
         total=len(scheduler.queue),
         queues=counts,
-        groups=tuple(sorted(groups, key=lambda group: (-group.count, group.oldest, group.example))),
+        groups=largest_first(groups),
     )
     return view if selector.empty else with_groups(view, view.groups)
+
+
+def shape_id(pod: PodInfo) -> str:
+    """Return a short identifier of a pod's shape."""
+    return hashlib.sha256(pod.shape.key).hexdigest()[:12]
+
+
+def largest_first(groups: Iterable[PendingGroup]) -> tuple[PendingGroup, ...]:
+    """Sort groups by size, and then by age."""
+    return tuple(sorted(groups, key=lambda group: (-group.count, group.oldest, group.example)))
 
 
 def _group(scheduler: Scheduler, entries: list[QueuedPod], names: int) -> PendingGroup:
@@ -57,7 +70,7 @@ def _group(scheduler: Scheduler, entries: list[QueuedPod], names: int) -> Pendin
     owner = controller_of(pod.shape.pod.metadata)
     plugins = (oldest.gating_plugin,) if oldest.gated else tuple(sorted(oldest.rejectors))
     return PendingGroup(
-        shape=hashlib.sha256(pod.shape.key).hexdigest()[:12],
+        shape=shape_id(pod),
         profile=pod.scheduler_name,
         cause=newest.last_message or NOT_TRIED,
         plugins=plugins,

@@ -7,20 +7,29 @@ import json
 import pytest
 import yaml
 
+from scheduler.api.objects import Pod
+from scheduler.assembly.errors import ManifestError
 from scheduler.cli import remote
 from scheduler.cli.main import main
 from scheduler.client.auth import Connection
 from scheduler.remote.api_client import DecisionsClient, ForbiddenError, RefusedError
 from scheduler.remote.leader import NoSchedulerError, ReachError
+from scheduler.simulate.inputs.live import Live
+from tests.builders import node, pod
 from tests.fakes.decisions import BIG, WEB, FakeDecisions
 
 
 class FakeScheduler(DecisionsClient):
-    """A scheduler client without a network. `asked` lists the methods that were called."""
+    """A scheduler client without a network. `asked` lists the methods that were called.
+
+    `cluster` has the objects of the API server, and `denied` the requests to it that are forbidden.
+    """
 
     def __init__(self):
         self.decisions_known = FakeDecisions()
         self.asked = []
+        self.cluster = []
+        self.denied = set()
         self.views = {WEB.pod: WEB, BIG.pod: BIG}
 
     async def overview(self):
@@ -71,6 +80,25 @@ def scheduler(monkeypatch):
     async def connection_of(namespace):
         return Connection("https://cluster.example.com", namespace="shop")
 
+    def pods(verb, namespace):
+        if verb in fake.denied:
+            raise ReachError(f"cannot {verb} pods: forbidden")
+        return [one for one in fake.cluster if isinstance(one, Pod) and namespace in ("", one.metadata.namespace)]
+
+    async def get_pod(connection, namespace, name):
+        return next((one for one in pods("get", namespace) if one.metadata.name == name), None)
+
+    async def list_pending(connection, namespace, selector):
+        return [one for one in pods("list", namespace) if not one.spec.node_name]
+
+    async def read_cluster(kubeconfig, context, **options):
+        if "read" in fake.denied:
+            raise ManifestError("you have no permission to list nodes")
+        return Live(fake.cluster, {"services": "default spread constraints"})
+
+    monkeypatch.setattr("scheduler.remote.pods.get_pod", get_pod)
+    monkeypatch.setattr("scheduler.remote.pods.list_pending", list_pending)
+    monkeypatch.setattr("scheduler.simulate.inputs.live.read_cluster", read_cluster)
     monkeypatch.setattr(remote, "asking", lambda namespace, connection: Way())
     monkeypatch.setattr(remote, "connection_of", connection_of)
     return fake
@@ -149,7 +177,7 @@ def test_explains_a_node_and_its_pods(scheduler, capsys):
 
 def test_reports_an_unknown_pod(scheduler, capsys):
     assert main(["explain", "pod", "gone"]) == 1
-    assert "the scheduler knows no pod shop/gone: set its namespace with -n NAMESPACE" in capsys.readouterr().err
+    assert "the cluster has no pod shop/gone: set its namespace with -n NAMESPACE" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(
@@ -174,14 +202,8 @@ class TestWithoutAScheduler:
             async def __aexit__(self, *error):
                 return None
 
-        async def read(kubeconfig, context):
-            from scheduler.simulate.inputs.live import Live
-            from tests.builders import node, pod
-
-            pending = pod("big").namespace("shop").cpu("9").scheduler("default-scheduler").build()
-            return Live([node("a").capacity(cpu="4").build(), pending], {"services": "default spread constraints"})
-
-        monkeypatch.setattr("scheduler.simulate.inputs.live.read_cluster", read)
+        pending = pod("big").namespace("shop").cpu("9").scheduler("default-scheduler").build()
+        scheduler.cluster += [node("a").capacity(cpu="4").build(), pending]
         monkeypatch.setattr(remote, "asking", lambda namespace, connection: Nobody())
 
     def test_falls_back_to_local_evaluation_with_a_notice(self, capsys):

@@ -8,6 +8,8 @@ import pytest
 
 from scheduler.cli import remote
 from scheduler.cli.main import main
+from scheduler.client.auth import Connection
+from scheduler.remote.api_client import RefusedError
 from scheduler.remote.leader import ReachError
 from tests.cli.test_explain import FakeScheduler, scheduler  # noqa: F401 (a fixture)
 
@@ -30,8 +32,10 @@ def test_reports_denied_access(scheduler, capsys, monkeypatch):  # noqa: F811
         raise ReachError("the scheduler denied access")
 
     monkeypatch.setattr(FakeScheduler, "pending", refuse)
+    scheduler.denied.add("list")
     assert main(["pending"]) == 1
-    assert capsys.readouterr().err == "berth: error: the scheduler denied access\n"
+    errors = "berth: error: the scheduler denied access\nberth: error: cannot list pods: forbidden\n"
+    assert capsys.readouterr().err == errors
 
 
 def test_connection_flags_locate_the_scheduler(monkeypatch):
@@ -39,7 +43,7 @@ def test_connection_flags_locate_the_scheduler(monkeypatch):
 
     class Way:
         async def __aenter__(self):
-            raise ReachError("enough")
+            raise RefusedError(500, "", "enough")
 
         async def __aexit__(self, *error):
             return None
@@ -49,7 +53,7 @@ def test_connection_flags_locate_the_scheduler(monkeypatch):
         return Way()
 
     async def connection_of(namespace):
-        return None
+        return Connection("https://cluster.example.com")
 
     monkeypatch.setattr("scheduler.remote.leader.through_api_server", through)
     monkeypatch.setattr(remote, "connection_of", connection_of)

@@ -61,7 +61,14 @@ class PodView(View, frozen=True, kw_only=True):
 
 
 class PendingGroup(View, frozen=True, kw_only=True):
-    """Pending pods that share a shape and a cause. `queues` counts them by queue, and `example` names one of them."""
+    """Pending pods that share a shape and a cause. `queues` counts them by queue, and `example` names one of them.
+
+    `profile` is their scheduler's name. Only `berth pending` sets these fields, for pods that no running Berth holds:
+
+    - `source`: "reported". `cause` is from the pods' status, and their attempts and retries are unknown.
+    - `assumed_profile`: the profile with which `example` was evaluated locally, if it was. `plugins` is from there.
+    - `evaluated`: the message of that evaluation, or "" if it found a node.
+    """
 
     shape: str
     profile: str
@@ -75,12 +82,16 @@ class PendingGroup(View, frozen=True, kw_only=True):
     oldest: str = ""
     attempts: int = 0
     next_try: str = ""
+    source: str = ""
+    assumed_profile: str = ""
+    evaluated: str = ""
 
 
 class Pending(View, frozen=True, kw_only=True):
-    """All pending pods, grouped by cause and shape, largest group first."""
+    """All pending pods, grouped by cause and shape, largest group first. `incomplete` says which ones are missing."""
 
     time: str
     total: int
     queues: Mapping[str, int]
     groups: tuple[PendingGroup, ...]
+    incomplete: str = ""

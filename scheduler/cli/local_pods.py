@@ -1,0 +1,85 @@
+"""Answers `berth explain pod` and `berth pending` from the cluster's objects, for any scheduler's pods."""
+
+from __future__ import annotations
+
+import time
+from typing import TYPE_CHECKING
+
+from scheduler.api.times import format_time
+from scheduler.assembly.configuration import all_plugins
+from scheduler.assembly.errors import ManifestError
+from scheduler.cli import groups, remote
+from scheduler.cli.errors import note, warn
+from scheduler.config.load import default_config
+from scheduler.config.volcano.types import DEFAULT_SCHEDULER_NAME as VOLCANO
+from scheduler.explain.explanation import attributed, explain
+from scheduler.explain.reported import REPORTED, reported_pod
+from scheduler.simulate.inputs import live
+from scheduler.simulate.inputs.declared import extra_kinds
+from scheduler.simulate.local_explain import LocalCluster, pod_among
+
+if TYPE_CHECKING:
+    import argparse
+    from collections.abc import Sequence
+
+    from scheduler.api.meta import Model
+    from scheduler.api.objects import Pod
+    from scheduler.cli.local_profile import LocalConfig
+    from scheduler.explain.explanation import PodExplanation
+    from scheduler.explain.views import PendingGroup
+
+
+async def evaluate_pod(flags: argparse.Namespace, local: LocalConfig, namespace: str, name: str) -> PodExplanation:
+    """Evaluate a pod in this process. Raises ManifestError or ConfigError."""
+    objects = await _read(flags, local)
+    pod = pod_among(objects, namespace, name)
+    if pod.spec.scheduler_name == flags.volcano_scheduler_name and not _has_profile(local, pod.spec.scheduler_name):
+        assumed = f"the Volcano conf {flags.volcano_conf}" if flags.volcano_conf else "Volcano's default conf"
+        return attributed((await groups.load(flags)).pod(namespace, name), pod, assumed)
+    cluster = LocalCluster(objects, {pod.spec.scheduler_name}, *local)
+    explanation = cluster.pod(pod, asked=flags.node)
+    for text in cluster.notes():
+        note(text)
+    return explanation
+
+
+def report_pod(pod: Pod) -> PodExplanation:
+    """Return an explanation that has only what the pod itself says."""
+    return attributed(explain(reported_pod(pod), time=format_time(time.time()), source=REPORTED), pod, "")
+
+
+async def evaluate_pending(
+    flags: argparse.Namespace, local: LocalConfig, pending: Sequence[PendingGroup]
+) -> tuple[PendingGroup, ...]:
+    """Return the groups with a local evaluation of each, or unchanged if that is impossible. Raises ConfigError."""
+    # Volcano's queues and sessions decide about its pods, so an ordinary profile would name the wrong causes.
+    skipped = () if _has_profile(local, VOLCANO) else tuple(group for group in pending if group.profile == VOLCANO)
+    if not (wanted := [group for group in pending if group not in skipped]):
+        return skipped
+    try:
+        cluster = LocalCluster(await _read(flags, local), {group.profile for group in wanted}, *local)
+    except ManifestError as exc:
+        remote.warn_not_evaluated(exc)
+        return tuple(pending)
+    evaluated = cluster.pending(wanted)
+    for text in cluster.notes():
+        note(text)
+    return (*evaluated, *skipped)
+
+
+async def _read(flags: argparse.Namespace, local: LocalConfig) -> list[Model]:
+    """List the objects that the configuration reads, and print what the caller may not see."""
+    config = local.config or default_config(feature_gates=local.gates)
+    kinds = extra_kinds([(config, local.source)], all_plugins(), local.gates)
+    found = await live.read_cluster(flags.kubeconfig, flags.context, finished_members=bool(kinds))
+    declared, notes = await live.read_kinds(flags.kubeconfig, flags.context, kinds) if kinds else ([], [])
+    if found.version.warning:
+        warn(found.version.warning)
+    for text in (*found.notes, *notes):
+        note(text)
+    return [*found.objects, *declared]
+
+
+def _has_profile(local: LocalConfig, name: str) -> bool:
+    profiles = local.config.profiles if local.config is not None else ()
+    return any(profile.scheduler_name == name for profile in profiles)
