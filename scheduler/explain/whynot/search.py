@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 
 from scheduler.explain.views import Help
-from scheduler.explain.whynot.suggestions import evict, moves, nodes
+from scheduler.explain.whynot.suggestions import daemons, evict, moves, nodes
 from scheduler.framework.explain.explainers import attributed, filter_explainers, isolated
 from scheduler.framework.explain.interface import FilterExplainer
 from scheduler.framework.explain.kubectl import shell_lines
@@ -97,7 +97,7 @@ def _plugin_options(name: str, explainer: FilterExplainer, survey: Survey) -> It
     with isolated(survey.errors, name):
         for item in explainer.suggest(survey):
             alternatives = item if isinstance(item, tuple) else (item,)
-            options.append(tuple(attributed(one, name) for one in alternatives))
+            options.append(tuple(daemons.attracted(survey, attributed(one, name)) for one in alternatives))
     return iter(options)
 
 

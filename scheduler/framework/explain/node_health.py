@@ -17,6 +17,7 @@ if TYPE_CHECKING:
 CORDON: Final = Taint(key="node.kubernetes.io/unschedulable", effect=NO_SCHEDULE)
 CONDITION_PREFIXES: Final = ("node.kubernetes.io/", "node.cloudprovider.kubernetes.io/")
 """Taints that Kubernetes sets for as long as something is wrong with a node."""
+_AUTOSCALER_TAINTS: Final = ("ToBeDeletedByClusterAutoscaler", "DeletionCandidateOfClusterAutoscaler")
 
 
 def without_taints(keys: frozenset[str], node: Node, *, uncordoned: bool = False) -> Node:
@@ -27,9 +28,10 @@ def without_taints(keys: frozenset[str], node: Node, *, uncordoned: bool = False
 
 
 def made_healthy(node: Node) -> Node:
-    """Return the node without its cordon and condition taints."""
-    conditions = frozenset(taint.key for taint in node.spec.taints if taint.key.startswith(CONDITION_PREFIXES))
-    return without_taints(conditions, node, uncordoned=True)
+    """Return the node without its cordon, and without the taints that reflect its state rather than its type."""
+    keys = (taint.key for taint in node.spec.taints)
+    passing = frozenset(key for key in keys if key.startswith(CONDITION_PREFIXES) or key in _AUTOSCALER_TAINTS)
+    return without_taints(passing, node, uncordoned=True)
 
 
 def is_healthy(survey: Survey) -> np.ndarray[Any, np.dtype[np.bool_]]:

@@ -1,8 +1,8 @@
-"""Builds the suggestion to remove pods."""
+"""Finds the application that a pod belongs to, and builds the suggestion to remove pods."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from scheduler.api.owners import controller_of
 from scheduler.framework.explain.suggestion import Suggestion
@@ -15,6 +15,28 @@ if TYPE_CHECKING:
 
 REMOVE: Final = 50
 COST_PER_POD: Final = 5
+
+
+class Application(NamedTuple):
+    """The workload whose revisions a pod belongs to."""
+
+    kind: str
+    namespace: str
+    name: str
+
+    def __str__(self) -> str:
+        return f"{self.kind} {self.namespace}/{self.name}"
+
+
+def application_of(pod: PodInfo) -> Application | None:
+    """Return the pod's controller, or the Deployment that its ReplicaSet is named after. None if it has none."""
+    owner = controller_of(pod.shape.pod.metadata)
+    if owner is None:
+        return None
+    revision = pod.shape.labels.get("pod-template-hash")
+    if owner.kind == "ReplicaSet" and revision and owner.name.endswith(f"-{revision}"):
+        return Application("Deployment", pod.namespace, owner.name.removesuffix(f"-{revision}"))
+    return Application(owner.kind, pod.namespace, owner.name)
 
 
 def is_of_node(pod: PodInfo) -> bool:

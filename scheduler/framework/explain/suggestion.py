@@ -24,7 +24,8 @@ class Suggestion(msgspec.Struct, frozen=True, kw_only=True):
     - `what`, `effect`: the two halves of its sentence, given the nodes that become feasible.
     - `solves`: the plugins whose verdict it should change; by default the plugin that suggests it.
     - `pod`, `nodes`: edits of the pod, and of nodes by name. `new`: added nodes.
-    - `gone`, `come`: removed pods, and the DaemonSet pods of added nodes.
+    - `gone`, `come`: removed pods, and pods that arrive, such as the DaemonSet pods of added nodes.
+    - `another`: for an added node, returns the suggestion for a further one, which differs for each number.
     - `objects`: (kind, object) pairs to add or replace, custom objects included.
     - `merge`: combines the successful changes of one option into one suggestion; by default the first is used.
     - `evicts`: the scheduler would preempt `gone` by itself once the rest is applied.
@@ -44,6 +45,7 @@ class Suggestion(msgspec.Struct, frozen=True, kw_only=True):
     new: tuple[Node, ...] = ()
     gone: tuple[PodInfo, ...] = ()
     come: tuple[PodInfo, ...] = ()
+    another: Callable[[int], Suggestion] | None = None
     objects: tuple[tuple[str, Any], ...] = ()
     evicts: bool = False
     merge: Callable[[Sequence[Suggestion]], Suggestion] | None = None

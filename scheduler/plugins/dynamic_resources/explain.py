@@ -6,14 +6,13 @@ from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 
-from scheduler.devices.copies import NodeSlices
 from scheduler.devices.requests import ALL, Cause
 from scheduler.framework.explain.interface import FilterExplainer, ScoreExplainer
 from scheduler.framework.explain.wording import Words, count, have, listed
 from scheduler.plugins.dynamic_resources import wording
 from scheduler.plugins.dynamic_resources.analysis import evaluation_of, shortages
 from scheduler.plugins.dynamic_resources.evaluation import Verdict
-from scheduler.plugins.dynamic_resources.kinds import SLICES
+from scheduler.plugins.dynamic_resources.new_node import devices_of_copy
 from scheduler.plugins.dynamic_resources.suggest import options
 
 if TYPE_CHECKING:
@@ -78,11 +77,10 @@ class DevicesExplainer(FilterExplainer, ScoreExplainer):
         return options(survey)
 
     def node_objects(self, survey: Survey, like: Node, new: Node) -> list[tuple[str, Any]]:
-        """Give a new node the devices of its model, if the pod needs any."""
+        """Give a new node the devices of its model and the claims of its DaemonSet pods, if the pod needs devices."""
         if evaluation_of(survey) is None:
             return []
-        slices = NodeSlices(survey.state.objects.all(SLICES.key), like.metadata.name)
-        return [(SLICES.key, each) for each in slices.copy_to(new.metadata.name)]
+        return list(devices_of_copy(survey.state, like.metadata.name, new.metadata.name))
 
     def describe_scores(self, pair: ScorePair) -> str:
         """Say which node serves the earlier alternatives of `firstAvailable`."""

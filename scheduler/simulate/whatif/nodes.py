@@ -12,6 +12,7 @@ from scheduler.api.objects import CSINode, Node, NodeStatus, Pod, Taint, VolumeA
 from scheduler.api.owners import controller_of
 from scheduler.api.pinning import pin_of, pinned_to
 from scheduler.api.topology_labels import HOSTNAME_LABEL
+from scheduler.framework.explain.node_health import made_healthy
 from scheduler.simulate.admission.create import create, try_create
 from scheduler.simulate.controllers.daemon_set import DaemonSetController, target_node
 from scheduler.simulate.controllers.ownership import Ownership
@@ -34,8 +35,6 @@ if TYPE_CHECKING:
     from scheduler.simulate.world import World
 
 UNSCHEDULABLE: Final = "node.kubernetes.io/unschedulable"
-_CONDITION_TAINTS: Final = "node.kubernetes.io/"
-_AUTOSCALER_TAINTS: Final = ("ToBeDeletedByClusterAutoscaler", "DeletionCandidateOfClusterAutoscaler")
 
 
 class AddNodes(msgspec.Struct, frozen=True):
@@ -224,18 +223,12 @@ def _new_node(like: Node, name: str, uid: str) -> Node:
     if HOSTNAME_LABEL in labels:
         labels[HOSTNAME_LABEL] = name
     metadata = replace(like.metadata, name=name, uid=uid, labels=labels, creation_timestamp=None)
-    taints = tuple(taint for taint in like.spec.taints if not _is_condition_taint(taint))
     status = NodeStatus(
         capacity=like.status.capacity,
         allocatable=like.status.allocatable,
         declared_features=like.status.declared_features,
     )
-    return Node(metadata=metadata, spec=replace(like.spec, unschedulable=False, taints=taints), status=status)
-
-
-def _is_condition_taint(taint: Taint) -> bool:
-    """Return whether the taint reflects one node's current state rather than its type."""
-    return taint.key.startswith(_CONDITION_TAINTS) or taint.key in _AUTOSCALER_TAINTS
+    return Node(metadata=metadata, spec=made_healthy(like).spec, status=status)
 
 
 def _copy_to_nodes(world: World, pod: Pod, nodes: list[Node]) -> bool:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import uuid
-from functools import partial
+from functools import cache, partial
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
@@ -11,10 +11,10 @@ from msgspec.structs import replace
 
 from scheduler.api.topology_labels import HOSTNAME_LABEL, ZONE_LABEL
 from scheduler.cache.terms import NO_LABELS
+from scheduler.explain.whynot.suggestions import daemons
 from scheduler.framework.explain.explainers import attributed, checked, collect, filter_explainers, isolated
 from scheduler.framework.explain.interface import ANOTHER_ZONE, FilterExplainer
 from scheduler.framework.explain.node_health import is_healthy, made_healthy
-from scheduler.framework.explain.removal import is_of_node
 from scheduler.framework.explain.suggestion import Option, Suggestion
 from scheduler.framework.explain.volumes.analysis import ZONES
 from scheduler.framework.explain.wording import listed, resource_word
@@ -23,7 +23,6 @@ if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence
 
     from scheduler.api.objects import CSINode, Node
-    from scheduler.cache.pods import PodInfo
     from scheduler.framework.explain.survey import Survey
 
 _COST: Final = 60
@@ -130,23 +129,17 @@ def _add_node(
         what=lambda _: f"one more node like {kind}{where}",
         solves=frozenset(survey.codes),
         new=(node,),
-        come=tuple(_pods_of_node(survey, old, name)),
+        come=tuple(daemons.of_new_node(survey, like, node)),
+        another=cache(lambda _number: _add_node(survey, like, zone, extra_labels, larger)),
         objects=(*_csi_node(survey, old, name), *objects),
         merge=None if zone or extra_labels or larger else partial(_merged, kind),
     )
 
 
 def copy_of(change: Suggestion, index: int) -> Suggestion:
-    """Return an addNode suggestion for another node of the same kind."""
-    (node,) = change.new
-    old, name = node.metadata.name, f"{node.metadata.name}-{index}"
-    labels = {key: name if value == old else value for key, value in node.metadata.labels.items()}
-    return replace(
-        change,
-        new=(replace(node, metadata=replace(node.metadata, name=name, uid=name, labels=labels)),),
-        come=tuple(replace(pod.on(name), uid=f"{pod.uid}-{index}", name=f"{pod.name}-{index}") for pod in change.come),
-        objects=tuple((kind, replace(one, metadata=replace(one.metadata, name=name))) for kind, one in change.objects),
-    )
+    """Return an addNode suggestion for another node of the same kind, with its own pods, devices and other objects."""
+    assert change.another is not None
+    return change.another(index)
 
 
 def _merged(kind: str, changes: Sequence[Suggestion]) -> Suggestion:
@@ -165,13 +158,6 @@ def zone_text(zone: str) -> str:
     if zone == ANOTHER_ZONE:
         return "another zone"
     return zone if "zone" in zone else f"zone {zone}"
-
-
-def _pods_of_node(survey: Survey, old: str, new: str) -> Iterator[PodInfo]:
-    """Yield copies of a node's DaemonSet and static pods for a new node."""
-    for pod in survey.state.pods.on_node(old):
-        if is_of_node(pod) and not pod.terminating:
-            yield replace(pod.on(new), uid=f"{pod.uid}/{new}", name=f"{pod.name}-{new}")
 
 
 def _csi_node(survey: Survey, old: str, new: str) -> tuple[tuple[str, CSINode], ...]:
