@@ -26,7 +26,11 @@ class ObjectType(NamedTuple):
 
 POD: Final = ObjectType("Pod", "", ("po",))
 NODE: Final = ObjectType("Node", "", ("no",))
-POD_GROUP: Final = ObjectType("PodGroup", "scheduling.volcano.sh", ("pg",), "v1beta1")
+KUBERNETES_GANGS: Final = "scheduling.k8s.io"
+COSCHEDULING_GANGS: Final = "scheduling.x-k8s.io"
+VOLCANO_GANGS: Final = "scheduling.volcano.sh"
+"""The API groups of the three kinds of PodGroup."""
+POD_GROUP: Final = ObjectType("PodGroup", VOLCANO_GANGS, ("pg",), "v1beta1")
 DEPLOYMENT: Final = ObjectType("Deployment", "apps", ("deploy",))
 REPLICA_SET: Final = ObjectType("ReplicaSet", "apps", ("rs",))
 JOB: Final = ObjectType("Job", "batch")

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from scheduler.api.selectors import EVERYTHING, Selector
+from scheduler.api.type_names import VOLCANO_GANGS
 from scheduler.assembly.skew import ClusterVersion
 from scheduler.explain.cluster_view import node_pods, nodes_view, overview
 from scheduler.explain.comparison import contrast
@@ -68,7 +69,7 @@ class LiveDecisions:
         self._started = clock()
         self._nodes: tuple[float, NodesView] | None = None
         self._groups: GroupService | None = None
-        if scheduler.groups is not None:
+        if VOLCANO_GANGS in scheduler.group_schedulers:
             from scheduler.volcano.explain import service
 
             self._groups = service.GroupService(scheduler, clock)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from scheduler.api.type_names import KUBERNETES_GANGS
 from scheduler.app.plugin_status import PluginStatus
 from scheduler.framework.backlog import Backlog
 from scheduler.operator.active_config import ActiveConfiguration
@@ -80,7 +81,7 @@ class Operators:
         if self._volcano is not None:
             self._volcano.lead(supervisor)
         supervisor.start(self._plugin_status.run(supervisor), "status of the plugins' objects")
-        if self._scheduler.pod_groups is not None:
+        if KUBERNETES_GANGS in self._scheduler.group_schedulers:
             from scheduler.gangs.status import restore_conditions
 
             restore_conditions(self._handle, self._scheduler.profiles)

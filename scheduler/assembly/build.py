@@ -149,11 +149,15 @@ def assemble(
     if gates.enabled("GenericWorkload"):
         from scheduler.gangs.cycle import PodGroupCycle  # imported only when enabled
 
-        scheduler.pod_groups = PodGroupCycle(scheduler, cast("GroupQueue", queue), handle)
+        scheduler.group_schedulers[PodGroupCycle.api_group] = PodGroupCycle(
+            scheduler, cast("GroupQueue", queue), handle
+        )
     if volcano is not None:
         from scheduler.volcano.runner import VolcanoRunner  # imported only when enabled
 
-        scheduler.groups = VolcanoRunner(scheduler, volcano, volcano_name, volcano_clock)
+        scheduler.group_schedulers[VolcanoRunner.api_group] = VolcanoRunner(
+            scheduler, volcano, volcano_name, volcano_clock
+        )
     return scheduler
 
 
@@ -194,8 +198,8 @@ def connect(scheduler: Scheduler, source: Source, handlers: EventHandlers | None
     source.informer(kinds.NAMESPACES, keep=KeepPolicy.INDEX).add_handler(deferring(handlers.namespace))
     Watches(scheduler, source, handlers).start()
     # Pods come last, so that a source that delivers lists in order delivers the nodes before the first pod.
-    has_gangs = scheduler.groups is not None or scheduler.pod_groups is not None
-    selection = None if has_gangs else kinds.UNFINISHED_PODS  # Finished members count in a gang.
+    needs_finished = any(groups.needs_finished_pods for groups in scheduler.group_schedulers.values())
+    selection = None if needs_finished else kinds.UNFINISHED_PODS
     pods = source.informer(kinds.PODS, selection=selection, keep=KeepPolicy.INDEX)
     pods.add_handler(check.pod_event)
     if scheduler.handle is not None:  # next, so that a new pod is queued as a member of its group

@@ -12,7 +12,6 @@ from scheduler.assembly.declarations import prepare, watched_kinds
 from scheduler.assembly.extenders import build_extenders
 from scheduler.config.errors import ConfigError, plain
 from scheduler.config.plugins import check_common_queue_sort, enabled_names, expand
-from scheduler.framework import names as plugin_names
 from scheduler.framework.group_points import GROUP_POINTS
 from scheduler.framework.interface import POINTS, Plugin
 from scheduler.framework.runtime.boundary import guard
@@ -101,21 +100,6 @@ def _remake(
     return lambda state: build_profiles(config, registry, replace(handle, state=state), extenders=extenders)[name]
 
 
-def _for_groups(name: str, factory: Factory, handle: Handle) -> Factory | None:
-    """Return the variant of an in-tree plugin that a feature gate for pod groups calls for, importing it only then."""
-    if factory is not IN_TREE.get(name):
-        return None
-    if name == plugin_names.DEFAULT_PREEMPTION and handle.feature_enabled("GenericWorkload"):
-        from scheduler.gangs.preemption import GroupPreemption
-
-        return GroupPreemption
-    if name == plugin_names.NODE_RESOURCES_FIT and handle.feature_enabled("TopologyAwareWorkloadScheduling"):
-        from scheduler.gangs.fit import PlacementFit
-
-        return PlacementFit
-    return None
-
-
 def _plugins(
     profile: ProfileConfig,
     path: str,
@@ -138,7 +122,7 @@ def _plugins(
             plugins[name] = known[name]
             continue
         try:
-            plugin = (_for_groups(name, factory, handle) or factory)(args, handle)
+            plugin = factory(args, handle)
             plugins[name] = plugin if factory is IN_TREE.get(name) else guard(name, plugin)
             prepare(plugins[name])
         except ValueError as exc:

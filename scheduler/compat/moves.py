@@ -214,6 +214,7 @@ NAMES: Final[dict[str, dict[str, str]]] = {
         "Standing": "TopScores",
         "Leaders": "TopNodes",
     },
+    "scheduler.cycle.group_scheduler": {"PodGroupScheduler": "GroupScheduler"},
     "scheduler.cycle.sampling": {"Places": "FeasiblePositions"},
     "scheduler.cycle.scheduler": {"Scheduler.turn_down": "preempt_in_memory"},
     "scheduler.explain.evaluate": {"Evaluator.explain_in_turns": "explain_async"},

@@ -1,28 +1,57 @@
-"""How a scheduler of groups shares the scheduling loop."""
+"""The interface between the scheduling loop and the algorithms that schedule gangs."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Protocol
+import abc
+from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, Protocol
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping, Sequence
+    from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 
+    from scheduler.api.kinds import Kind
     from scheduler.api.objects import Pod
     from scheduler.cache.pods import PodInfo
+    from scheduler.framework.runtime.profile import Profile
     from scheduler.queue.entry import QueuedPod
 
 
-class GroupScheduler(Protocol):
-    """Decides about whole groups, on the same cluster state as the ordinary profiles."""
+class GroupScheduler:
+    """Schedules one kind of PodGroup on the shared cluster state. Every method does nothing by default.
 
-    name: str
-    """The scheduler name of its pods."""
+    Kubernetes' gangs take their turn in the queue (`schedule`), Volcano runs sessions beside it (`take_turn`), and
+    Coscheduling needs neither (`PermitGangs`).
+    """
+
+    api_group: ClassVar[str] = ""
+    """The API group of its PodGroups, which is its key in `Scheduler.group_schedulers`."""
+    group_explainer_path: ClassVar[str] = ""
+    """Its `explain.groups.GangExplainer` as "module:Class", which is imported on first use."""
+    needs_finished_pods: ClassVar[bool] = True
+    """Whether the pod informer must deliver finished pods, because they count in a gang."""
+    on_preemption: Callable[[Sequence[QueuedPod], Mapping[str, str], Sequence[PodInfo]], None] | None = None
+    """Called by `schedule` with a preempting group's members, their nominated nodes by UID, and its victims."""
+
+    def set_member(self, pod: PodInfo) -> None:
+        """Add or update any pod, before the cluster state and the queue see it."""
 
     def set_pod(self, pod: Pod, info: PodInfo) -> None:
-        """Add or update any pod, even a finished one. The cluster state is already up to date."""
+        """Add or update any pod, after the cluster state and the queue have seen it."""
 
     def remove_pod(self, uid: str) -> None:
         """Remove a pod, if it is known."""
+
+    def queues(self, pod: PodInfo) -> bool:
+        """Return whether the pod waits in the queue as part of a group, which is passed to `schedule`."""
+        del pod
+        return False
+
+    def schedule(self, queued: QueuedPod) -> None:
+        """Run the attempt of a popped group."""
+
+    def describe(self, pod: PodInfo) -> str:
+        """Return the state of a queued member's group in one line."""
+        del pod
+        return ""
 
     async def take_turn(self) -> None:
         """Do the work that is due, unless the scheduler is paused.
@@ -30,18 +59,72 @@ class GroupScheduler(Protocol):
         The loop calls this before each time slice and after `SchedulingQueue.wake`, and runs no attempt meanwhile.
         """
 
+    @property
+    def takes_turns(self) -> bool:
+        """Whether it overrides `take_turn`."""
+        return type(self).take_turn is not GroupScheduler.take_turn
 
-class PodGroupScheduler(Protocol):
-    """Schedules kube-scheduler's own pod groups, which share the queue and the profiles with other pods."""
 
-    on_preemption: Callable[[Sequence[QueuedPod], Mapping[str, str], Sequence[PodInfo]], None] | None
-    """Called with a preempting group's members, their nominated nodes by UID, and its victims."""
+class Quorum(NamedTuple):
+    """The state of a gang that waits at Permit.
 
-    def set_member(self, pod: PodInfo) -> None:
-        """Count a pod that names a group, even a finished one."""
+    `members` are the UIDs of its unfinished pods, and `placed` of those that have passed Permit. `needed` of the
+    members must have a node at once. `lacks` has the missing quantity of each resource of its minResources.
+    """
 
-    def schedule(self, queued: QueuedPod) -> None:
-        """Run the attempt of a popped group."""
+    members: Collection[str]
+    placed: Collection[str]
+    needed: int
+    lacks: Mapping[str, str]
 
-    def describe(self, pod: PodInfo) -> str:
-        """Return the state of a member's group, for explanations."""
+
+class PermitGangs(GroupScheduler, abc.ABC):
+    """A plugin whose gangs are scheduled pod by pod, and wait at Permit until enough members have a node.
+
+    Its PodGroups are of `group_kind`, and have `spec.min_member` and `spec.min_resources`. Explanations place the
+    members without calling the plugin's extension points, and ask these methods instead, which must not write.
+    """
+
+    group_kind: ClassVar[Kind[Any]]
+    group_explainer_path = "scheduler.gangs.explain.permit:PermitExplainer"
+    needs_finished_pods = False
+
+    @abc.abstractmethod
+    def group_name(self, pod: PodInfo) -> str:
+        """Return the name of the pod's PodGroup, or ""."""
+
+    @abc.abstractmethod
+    def quorum(self, key: tuple[str, str], group: Any | None) -> Quorum:
+        """Return the state of a gang, by namespace and name, if its PodGroup were `group`."""
+
+    @abc.abstractmethod
+    def gives_up(self, group: Any, missing: int) -> bool:
+        """Return whether the waiting members are released if one finds no node while `missing` are still needed."""
+
+
+def follow_profiles(schedulers: dict[str, GroupScheduler], profiles: Iterable[Profile]) -> None:
+    """Replace the plugins among the group schedulers with those of these profiles."""
+    for api_group in [key for key, one in schedulers.items() if isinstance(one, PermitGangs)]:
+        del schedulers[api_group]
+    for profile in profiles:
+        schedulers.update({one.api_group: one for one in profile.plugins.values() if isinstance(one, PermitGangs)})
+
+
+class _Owner(Protocol):
+    group_schedulers: dict[str, GroupScheduler]
+
+
+class GroupSlot:
+    """A property for one entry of `Scheduler.group_schedulers`. It is None if there is no such entry."""
+
+    def __init__(self, api_group: str) -> None:
+        self._api_group = api_group
+
+    def __get__(self, owner: _Owner | None, _type: object = None) -> GroupScheduler | None:
+        return None if owner is None else owner.group_schedulers.get(self._api_group)
+
+    def __set__(self, owner: _Owner, value: GroupScheduler | None) -> None:
+        if value is None:
+            owner.group_schedulers.pop(self._api_group, None)
+        else:
+            owner.group_schedulers[self._api_group] = value

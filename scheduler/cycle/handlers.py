@@ -98,10 +98,10 @@ class EventHandlers:
             self._set_pod(new, pod)
 
     def _set_pod(self, new: Pod, pod: PodInfo) -> None:
-        groups, pod_groups = self._scheduler.groups, self._scheduler.pod_groups
-        if pod_groups is not None and pod.group:
-            pod_groups.set_member(pod)
-        if (groups is not None or pod_groups is not None) and is_terminal(new):  # watched only for their groups
+        group_schedulers = self._scheduler.group_schedulers.values()
+        for groups in group_schedulers:
+            groups.set_member(pod)
+        if group_schedulers and is_terminal(new):  # watched only for their groups
             self._pod_gone(pod.uid)
         elif pod.node_name:
             self._assigned(pod)
@@ -111,7 +111,7 @@ class EventHandlers:
             self._assumed_gone(pod.uid)
         if pod.group and pod.node_name:
             self._queue.group_changed(pod.group_key)
-        if groups is not None:
+        for groups in group_schedulers:
             groups.set_pod(new, pod)
 
     def _read_pod(self, pod: Pod) -> PodInfo | None:
@@ -140,9 +140,8 @@ class EventHandlers:
 
     def _forget_pod(self, uid: str) -> None:
         self._pod_gone(uid)
-        self._state.members.remove(uid)  # As in kube-scheduler, the queue still counts it.
-        if self._scheduler.groups is not None:
-            self._scheduler.groups.remove_pod(uid)
+        for groups in self._scheduler.group_schedulers.values():
+            groups.remove_pod(uid)
 
     def _assigned(self, pod: PodInfo) -> None:
         start = time.perf_counter()

@@ -10,6 +10,7 @@ from collections.abc import Callable, Coroutine, Mapping, Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any, Final
 
+from scheduler.api.type_names import KUBERNETES_GANGS, VOLCANO_GANGS
 from scheduler.client.supervise import stop_task
 from scheduler.concurrency.state_lock import StateLock
 from scheduler.concurrency.suspension import yield_after
@@ -19,6 +20,7 @@ from scheduler.cycle.algorithm import Algorithm, Decision, FitError, NoNodesErro
 from scheduler.cycle.batching import UnbatchedPods
 from scheduler.cycle.binding import Attempt, BindingCycle
 from scheduler.cycle.failure import FailureHandler, after_fit_error
+from scheduler.cycle.group_scheduler import GroupScheduler, GroupSlot, follow_profiles
 from scheduler.cycle.journal import Attempted, Journal
 from scheduler.cycle.outcome import Failure
 from scheduler.cycle.profile_change import hand_over
@@ -36,7 +38,6 @@ if TYPE_CHECKING:
     from scheduler.client.events import EventRecorder
     from scheduler.client.extender.interface import Extender
     from scheduler.client.interface import Writer
-    from scheduler.cycle.group_scheduler import GroupScheduler, PodGroupScheduler
     from scheduler.framework.handle import Handle
     from scheduler.framework.runtime.profile import Profile
     from scheduler.metrics.scheduler_metrics import SchedulerMetrics
@@ -61,6 +62,9 @@ class Scheduler:
     called before each decision takes effect, even if no node fits; an exception from it fails the attempt. `batching`
     enables the opportunistic batching metrics. `journal` records attempts. `nominating` is passed to `BindingCycle`.
     """
+
+    groups = GroupSlot(VOLCANO_GANGS)
+    pod_groups = GroupSlot(KUBERNETES_GANGS)
 
     def __init__(
         self,
@@ -136,10 +140,9 @@ class Scheduler:
         """Called after each time slice with its number of attempts."""
         self.shadows: dict[str, ShadowHook] = {}
         """By profile name, a hook that receives each decision before it takes effect, to decide on the same state."""
-        self.groups: GroupScheduler | None = None
-        """Schedules groups of pods between time slices."""
-        self.pod_groups: PodGroupScheduler | None = None
-        """Schedules kube-scheduler's own pod groups, which wait in the queue."""
+        self.group_schedulers: dict[str, GroupScheduler] = {}
+        """The enabled kinds of gang, by the API group of their PodGroups."""
+        follow_profiles(self.group_schedulers, profiles.values())
 
     # the loop
 
@@ -155,8 +158,8 @@ class Scheduler:
 
     async def _run_slices(self) -> None:
         while not self._stopping:
-            if self.groups is not None:
-                await self.queue.throttle.run_session(self.groups.take_turn)
+            for groups in [one for one in self.group_schedulers.values() if one.takes_turns]:
+                await self.queue.throttle.run_session(groups.take_turn)
             if not self.queue.ready:
                 await self.queue.wait()
             elif self.paused():
@@ -228,8 +231,15 @@ class Scheduler:
 
     def attempt(self, entry: QueuedPod) -> None:
         """Run the scheduling cycle of a popped pod or group."""
-        groups = self.pod_groups
-        self.queue.attempt(entry, groups.schedule if groups is not None and entry.pod.group else self._schedule)
+        groups = self.queued_by(entry.pod)
+        self.queue.attempt(entry, self._schedule if groups is None else groups.schedule)
+
+    def queued_by(self, pod: PodInfo) -> GroupScheduler | None:
+        """Return the group scheduler that places a queued pod together with its peers, or None."""
+        for groups in self.group_schedulers.values():
+            if groups.queues(pod):
+                return groups
+        return None
 
     def change_profile(self, profile: Profile) -> None:
         """Replace the profile of the same name between two cycles.
@@ -264,6 +274,7 @@ class Scheduler:
     def _replace_profile(self, profile: Profile) -> None:
         previous, self.profiles[profile.name] = self.profiles[profile.name], profile
         self._plugin_recorders[profile.name].expect(profile)
+        follow_profiles(self.group_schedulers, self.profiles.values())
         hand_over(previous, profile, self.waiting, self.metrics)
         self.queue.change_profile(profile)
 

@@ -149,7 +149,7 @@ class Evaluator:
             dry_run = preemption(profile, decision.cycle)
         if profile.extenders:
             view = replace(view, incomplete=NOT_ASKED)
-        if pod.group and (groups := self._scheduler.pod_groups) is not None:
+        if (groups := self._scheduler.queued_by(pod)) is not None:
             note = "; ".join(filter(None, (ALONE, view.incomplete, groups.describe(pod))))
             view = replace(view, incomplete=note)
         if pod.usage.unknown:

@@ -22,13 +22,15 @@ class Registration(ArgsProvider):
 
     `factory` and `args` are objects, or "module:attribute" references that are imported once a profile enables the
     plugin. With `args`, the factory receives a defaulted and validated instance of that type. An installed plugin
-    may take the name of an in-tree one that is `replaceable`.
+    may take the name of an in-tree one that is `replaceable`. `variants` has pairs of a feature gate and the factory
+    to use instead while that gate is on.
     """
 
     name: str
     factory: Factory | str
     args: type[PluginArgs] | str | None = None
     replaceable: bool = False
+    variants: tuple[tuple[str, Factory | str], ...] = ()
 
     def args_type(self) -> type[PluginArgs] | None:
         """Return the type of the arguments, if any. Raises ValueError if it cannot be imported or used."""
@@ -52,9 +54,10 @@ class Registration(ArgsProvider):
         kind = self.args_type()
         if kind is not None and not isinstance(args, kind):
             raise ValueError(f"args must be a {kind.__name__}; pass the plugin registry to load_config")
-        factory = _resolve(self.factory)
+        chosen = next((variant for gate, variant in self.variants if handle.feature_enabled(gate)), self.factory)
+        factory = _resolve(chosen)
         if not callable(factory):
-            raise ValueError(f"{self.factory!r} is not callable")
+            raise ValueError(f"{chosen!r} is not callable")
         plugin: Plugin = factory(args, handle)
         return plugin
 

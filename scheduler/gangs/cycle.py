@@ -9,8 +9,10 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from scheduler.api.pod_groups import POD_GROUPS
+from scheduler.api.type_names import KUBERNETES_GANGS
 from scheduler.cycle import outcome
 from scheduler.cycle.group.verify import filter_node
+from scheduler.cycle.group_scheduler import GroupScheduler
 from scheduler.cycle.journal import Attempted
 from scheduler.cycle.outcome import Failure
 from scheduler.framework.group_points import GroupPostFilterResult
@@ -24,7 +26,7 @@ from scheduler.metrics.pod_groups import group_metrics
 from scheduler.queue.groups import QueuedGroup
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping, Sequence
+    from collections.abc import Sequence
 
     from scheduler.api.pod_groups import PodGroup
     from scheduler.cache.pods import PodInfo
@@ -42,8 +44,11 @@ _BY_GROUP: Final = frozenset({GANG_SCHEDULING})
 _ALL_PODS: Final = "all pods in a single pod group should have the same"
 
 
-class PodGroupCycle:
+class PodGroupCycle(GroupScheduler):
     """Schedules the groups that the scheduler pops from `queue`."""
+
+    api_group = KUBERNETES_GANGS
+    group_explainer_path = "scheduler.gangs.explain.kubernetes:KubernetesExplainer"
 
     def __init__(self, scheduler: Scheduler, queue: GroupQueue, handle: Handle) -> None:
         self._scheduler = scheduler
@@ -54,14 +59,21 @@ class PodGroupCycle:
         self._binding = PodGroupBinding(scheduler)
         self._status = StatusWriter(handle)
         self._metrics = group_metrics(scheduler.metrics)
-        self.on_preemption: Callable[[Sequence[QueuedPod], Mapping[str, str], Sequence[PodInfo]], None] | None = None
         handle.declarations.watch(self, (POD_GROUPS,))
         scheduler.state.objects.listen(POD_GROUPS.key, queue.group_changed)
 
     def set_member(self, pod: PodInfo) -> None:
         """Count a pod that names a group, before the cluster state and the queue see it."""
-        if pod.node_name or pod.scheduler_name in self._scheduler.profiles:
+        if pod.group and (pod.node_name or pod.scheduler_name in self._scheduler.profiles):
             self._state.members.set(pod)
+
+    def remove_pod(self, uid: str) -> None:
+        """Stop counting a pod. As in kube-scheduler, this happens only after the queue has handled its deletion."""
+        self._state.members.remove(uid)
+
+    def queues(self, pod: PodInfo) -> bool:
+        """Return whether the pod names a group."""
+        return bool(pod.group)
 
     def describe(self, pod: PodInfo) -> str:
         """Return how far a member's group is from its minimum, and which pending members fit nowhere."""
@@ -111,15 +123,8 @@ class PodGroupCycle:
         group = self._groups.get(first.group_key)
         if group is None:
             raise PluginError(f"pod group {first.namespace}/{first.group} not found")
-        for pod in (*(entry.pod for entry in entries), *self._groups.scheduled(group.key)):
-            if pod.scheduler_name != first.scheduler_name:
-                names = f'"{pod.scheduler_name}" and "{first.scheduler_name}"'
-                raise PluginError(f"{_ALL_PODS} .spec.schedulerName set, got: {names}")
-            if pod.priority != group.priority:
-                priorities = f"{pod.priority} and {group.priority}"
-                raise PluginError(f"{_ALL_PODS} priority as the pod group's priority, got {priorities}")
-            if _policy(pod) != _policy(first):
-                raise PluginError(f"{_ALL_PODS} preemption policy, got {_policy(pod)} and {_policy(first)}")
+        if problem := disagreement(group, [*(entry.pod for entry in entries), *self._groups.scheduled(group.key)]):
+            raise PluginError(problem)
         return group
 
     def _fail_early(self, queued: QueuedGroup, entries: Sequence[QueuedPod], message: str) -> None:
@@ -251,6 +256,19 @@ class PodGroupCycle:
         elif tried.failure is None and tried.cycle.trace is not None:
             tried.cycle.trace.end((failure.rejected, failure.message))
         scheduler.failures.handle(profile, entry, failure, time.perf_counter() - (tried.seconds if tried else 0.0))
+
+
+def disagreement(group: PodGroup, pods: Sequence[PodInfo]) -> str:
+    """Return how the members differ from each other or from their group in a way that fails an attempt, or ""."""
+    first = pods[0]
+    for pod in pods:
+        if pod.scheduler_name != first.scheduler_name:
+            return f'{_ALL_PODS} .spec.schedulerName set, got: "{pod.scheduler_name}" and "{first.scheduler_name}"'
+        if pod.priority != group.priority:
+            return f"{_ALL_PODS} priority as the pod group's priority, got {pod.priority} and {group.priority}"
+        if _policy(pod) != _policy(first):
+            return f"{_ALL_PODS} preemption policy, got {_policy(pod)} and {_policy(first)}"
+    return ""
 
 
 def _paired(entries: Sequence[QueuedPod], tried: Sequence[Tried]) -> list[tuple[QueuedPod, Tried | None]]:

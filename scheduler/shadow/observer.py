@@ -168,7 +168,7 @@ class Observer(EventHandlers):
         """Report an attempt that agrees in the current state, or open a difference. `node` is "" for a refusal."""
         pod, start = attempt.pod, time.perf_counter()
         profile = self._profiles[pod.scheduler_name]
-        if pod.group and self._scheduler.pod_groups is not None:
+        if self._scheduler.queued_by(pod) is not None:
             # Its node was chosen together with those of its peers, and perhaps within one domain.
             log.info("Pod %s was not compared: it belongs to a pod group", pod.key)
             self._tally.failed += 1

@@ -117,8 +117,8 @@ class Simulation:
             clock=self._clock,
             hostname="simulation",
         )
-        if self.scheduler.pod_groups is not None:
-            self.scheduler.pod_groups.on_preemption = self._decisions.add_group_preemption
+        for groups in self.scheduler.group_schedulers.values():
+            groups.on_preemption = self._decisions.add_group_preemption
         self._plugins = [plugin for each in self.scheduler.profiles.values() for plugin in each.plugins.values()]
         self._profile = next(iter(self.scheduler.profiles)) if takes_all else None
         names = self._scheduler_names

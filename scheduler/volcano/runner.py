@@ -12,12 +12,14 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from scheduler.api.conditions import is_terminal
+from scheduler.api.type_names import VOLCANO_GANGS
 from scheduler.cache.changes import Change
 from scheduler.cache.objects import NOT_LISTED
 from scheduler.cycle.group.executor import PlanExecutor
 from scheduler.cycle.group.holds import Holds
 from scheduler.cycle.group.retries import Retries
 from scheduler.cycle.group.trigger import PERIOD, Trigger
+from scheduler.cycle.group_scheduler import GroupScheduler
 from scheduler.framework.group import GroupPostFilter, OperationKind
 from scheduler.volcano.cache import JobCache
 from scheduler.volcano.engine import Engine
@@ -50,15 +52,19 @@ _SYNC_PATIENCE: Final = 5.0
 
 def runner_of(scheduler: Scheduler) -> VolcanoRunner | None:
     """Return a scheduler's Volcano runner, or None if it has no Volcano profile."""
-    return scheduler.groups if isinstance(scheduler.groups, VolcanoRunner) else None
+    runner = scheduler.group_schedulers.get(VOLCANO_GANGS)
+    return runner if isinstance(runner, VolcanoRunner) else None
 
 
-class VolcanoRunner:
+class VolcanoRunner(GroupScheduler):
     """The Volcano profile of a scheduler. `Scheduler.run` drives it; `step` runs a single session.
 
     `last` is the latest session's result, which the `listeners` receive after its binds and evictions have started.
     Raises ValueError if a plugin rejects its arguments.
     """
+
+    api_group = VOLCANO_GANGS
+    group_explainer_path = "scheduler.volcano.explain.explainer:make"
 
     def __init__(
         self, scheduler: Scheduler, conf: VolcanoConf, name: str, clock: Callable[[], float] = time.monotonic

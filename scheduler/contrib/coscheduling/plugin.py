@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING, Final
 from scheduler import sdk
 from scheduler.contrib.coscheduling.args import CoschedulingArgs
 from scheduler.contrib.coscheduling.gangs import Gang, Gangs, group_of
-from scheduler.contrib.coscheduling.pod_group import POD_GROUPS, GroupKey, PodGroup
+from scheduler.contrib.coscheduling.pod_group import LABEL, POD_GROUPS, GroupKey, PodGroup
 from scheduler.contrib.coscheduling.prospects import Prospects
 from scheduler.contrib.coscheduling.resources import gap_message, resource_gap
-from scheduler.sdk.groups import join_gang, keep_node, set_timer
+from scheduler.sdk.groups import PermitGangs, Quorum, join_gang, keep_node, set_timer
 from scheduler.sdk.preemption import PreemptionGuard, guard_preemption
 
 if TYPE_CHECKING:
@@ -34,10 +34,13 @@ class Coscheduling(
     sdk.EnqueueExtensions,
     sdk.FilterExplainer,
     PreemptionGuard,
+    PermitGangs,
 ):
     """Makes each member wait at Permit until minMember of them have a node."""
 
     name = "Coscheduling"
+    api_group = POD_GROUPS.resource.group
+    group_kind = POD_GROUPS
     watches = (POD_GROUPS,)
     writes = (POD_GROUPS.allow("patch", subresource="status"),)  # by the operator
     sees_labels = False  # No result is cached.
@@ -102,10 +105,9 @@ class Coscheduling(
         key, group, gang = found
         quorum = gang.quorum(group.spec.min_member, pod.uid)
         assigned = self._assigned(gang)
-        missing = quorum - assigned
         if assigned > len(gang.placed):
             gang.last_misfit = pod.name, assigned
-        if missing <= 0 or missing / group.spec.min_member <= self._args.pod_group_reject_percentage / 100:
+        if not self.gives_up(group, quorum - assigned):
             return sdk.PostFilterResult(sdk.unschedulable())
         self._fail(key, "optimistic rejection in PostFilter")
         seconds, now = self._args.pod_group_backoff_seconds, self._handle.clock()
@@ -197,6 +199,23 @@ class Coscheduling(
         if found is not None and found[1].spec.min_resources is not None:
             for name, amount in resource_gap(survey.state, found[1], found[2].members).items():
                 yield f"the cluster is {amount} {name} short of the group's minResources"
+
+    def group_name(self, pod: PodInfo) -> str:
+        """Return the value of the pod's label."""
+        return pod.shape.labels.get(LABEL, "")
+
+    def quorum(self, key: GroupKey, group: PodGroup | None) -> Quorum:
+        """Return the state of a gang. Raises PluginError for an invalid quantity in minResources."""
+        gang = self._gangs[key]
+        if group is None:
+            return Quorum(gang.members.keys(), gang.placed, 0, {})
+        needed = gang.quorum(group.spec.min_member, next(iter(gang.members.keys() - gang.placed), ""))
+        gap = {} if group.spec.min_resources is None else resource_gap(self._handle.state, group, gang.members)
+        return Quorum(gang.members.keys(), gang.placed, needed, {name: str(amount) for name, amount in gap.items()})
+
+    def gives_up(self, group: PodGroup, missing: int) -> bool:
+        """Return whether more than podGroupRejectPercentage of minMember are missing."""
+        return missing > 0 and missing / group.spec.min_member > self._args.pod_group_reject_percentage / 100
 
     def _find(self, pod: PodInfo) -> tuple[GroupKey, PodGroup, Gang] | None:
         key = group_of(pod)

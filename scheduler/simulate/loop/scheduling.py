@@ -111,7 +111,7 @@ class Scheduling:
             yield Finding(FindingKind.UNSETTLED, "the binding cycle", message, count)
 
     def _is_group(self, entry: QueuedPod) -> bool:
-        return self._scheduler.pod_groups is not None and bool(entry.pod.group)
+        return self._scheduler.queued_by(entry.pod) is not None
 
     def _count(self, entry: QueuedPod) -> bool:
         """Count an attempt, and return whether it is one too many."""

@@ -34,7 +34,7 @@ from scheduler.volcano.explain.explainer import GroupExplainer
 from scheduler.volcano.kinds import POD_GROUPS, QUEUES
 from scheduler.volcano.model.result import SessionResult
 from scheduler.volcano.model.task import job_key
-from scheduler.volcano.runner import VolcanoRunner
+from scheduler.volcano.runner import VolcanoRunner, runner_of
 
 if TYPE_CHECKING:
     from collections import Counter
@@ -130,8 +130,9 @@ class VolcanoSimulation(Simulation):
 
     def _assemble(self, config: KubeSchedulerConfiguration, **options: Any) -> Scheduler:
         scheduler = assemble(config, volcano=self._conf, volcano_name=self._name, volcano_clock=self._clock, **options)
-        assert isinstance(scheduler.groups, VolcanoRunner)
-        self.runner = scheduler.groups
+        runner = runner_of(scheduler)
+        assert runner is not None
+        self.runner = runner
         self.runner.engine.keep_scores = self._details
         return scheduler
 
