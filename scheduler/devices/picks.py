@@ -2,20 +2,23 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
+from scheduler.api.devices import DeviceAttribute
 from scheduler.devices.capacity import nanos
 from scheduler.devices.pools import consumption
 from scheduler.devices.requests import Cause, Rejection, check_capacity
 from scheduler.devices.usage import free_counters, total_consumed
 
 if TYPE_CHECKING:
-    from scheduler.api.devices import DeviceAttribute, DeviceConstraint
+    from scheduler.api.devices import DeviceConstraint
     from scheduler.devices.pools import Counters, PoolDevice, PoolId, PoolView
     from scheduler.devices.requests import Request
     from scheduler.devices.usage import Usage
+
+_UNREADABLE: Final = DeviceAttribute()
 
 
 class Candidate(msgspec.Struct, frozen=True, gc=False, eq=False):
@@ -117,6 +120,8 @@ class Picks:
             return False
         for earlier in self.by_claim[candidate.request.position[0]]:
             if earlier.request.is_among(constraint.requests):
+                if not is_readable(value):  # kube-scheduler accepts such a value only on the first device.
+                    return False
                 same = attribute_of(earlier.entry, name) == value
                 if constraint.match_attribute:
                     return same
@@ -130,3 +135,8 @@ def attribute_of(entry: PoolDevice, name: str) -> DeviceAttribute | None:
     attributes = entry.device.attributes
     domain, _, short = name.partition("/")
     return attributes.get(name) or (attributes.get(short) if domain == entry.pool.driver else None)
+
+
+def is_readable(value: DeviceAttribute) -> bool:
+    """Return whether an attribute has a type that this version knows. A list, for example, has not."""
+    return value != _UNREADABLE

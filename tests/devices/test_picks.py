@@ -1,5 +1,7 @@
 """The checks that depend on the devices chosen so far."""
 
+import pytest
+
 from tests.fakes.devices import (
     DRIVER,
     allocated,
@@ -9,7 +11,10 @@ from tests.fakes.devices import (
     gpu,
     gpus,
     resource_slice,
+    searched,
 )
+
+ONE, LIST, OTHER_LIST = {"int": 1}, {"ints": [1]}, {"ints": [2, 3]}
 
 
 def test_constraints():
@@ -58,3 +63,23 @@ def test_a_shared_device_is_limited_by_its_capacity():
         )
         is None
     )
+
+
+@pytest.mark.parametrize("explain", [False, True])
+@pytest.mark.parametrize(
+    ("kind", "values", "fits"),
+    [
+        ("matchAttribute", [LIST, OTHER_LIST], False),
+        ("matchAttribute", [LIST, LIST], False),
+        ("matchAttribute", [LIST, ONE], False),
+        ("matchAttribute", [ONE, LIST], False),
+        ("matchAttribute", [LIST], True),
+        ("distinctAttribute", [LIST, OTHER_LIST], False),
+        ("distinctAttribute", [ONE, LIST], False),
+        ("distinctAttribute", [LIST, ONE], True),
+    ],
+)
+def test_as_in_kube_scheduler_only_a_constraints_first_device_may_have_an_unreadable_value(kind, values, fits, explain):
+    devices = [{"name": f"d{index}", "attributes": {"numa": value}} for index, value in enumerate(values)]
+    wanted = claim("c", exactly(count=len(values)), constraints=[{kind: f"{DRIVER}/numa"}])
+    assert searched([resource_slice("n", devices)], wanted, explain=explain).run() is fits
