@@ -33,10 +33,14 @@ def claim(name: str = "gpu", **exactly: Any) -> dict[str, Any]:
     return resource("ResourceClaim", name, spec, namespace="default", uid=f"uid-{name}")
 
 
-def decide(*objects: dict[str, Any], gpus: int = 0, **spec: Any) -> dict[str, Any]:
+def decide(*objects: dict[str, Any], gpus: int = 0, config: Any = None, **spec: Any) -> dict[str, Any]:
     container = {"name": "c", "image": "i", "resources": {"requests": {GPU: str(gpus)} if gpus else {}}}
     pod = {"metadata": {"name": "p", "namespace": "default", "uid": "u"}, "spec": {"containers": [container], **spec}}
-    case = {"objects": [resource("DeviceClass", "gpus", {"extendedResourceName": GPU}), *objects], "pod": pod}
+    case = {
+        "objects": [resource("DeviceClass", "gpus", {"extendedResourceName": GPU}), *objects],
+        "pod": pod,
+        "config": config,
+    }
     found: dict[str, Any] = json.loads(json.dumps(CaseRunner(IN_TREE, FeatureGates()).run_line(json.dumps(case))))
     assert "error" not in found
     return found
