@@ -196,10 +196,13 @@ def test_a_gang_gets_all_its_devices_or_none(lab):
 
 
 def add_numbered_pool(lab):
-    """Publish 64 devices that all differ, in 16 groups."""
-    pool = devices.pool(lab.driver, NODES[0], 64, node=NODES[0])
-    for number, device in enumerate(pool["spec"]["devices"]):
-        device["attributes"] = {"number": {"int": number}, "group": {"int": number % 16}}
+    """Publish 128 devices that all differ, in 26 rows and columns. The last two rows have only the first column."""
+    cells = [(row, 1 + (row + 4 * step) % 25) for row in range(24) for step in range(5 + (row < 6))]
+    pool = devices.pool(lab.driver, NODES[0], 128, node=NODES[0])
+    for number, (device, (row, column)) in enumerate(
+        zip(pool["spec"]["devices"], [*cells, (24, 0), (25, 0)], strict=True)
+    ):
+        device["attributes"] = {"number": {"int": number}, "row": {"int": row}, "column": {"int": column}}
     lab.api.create(pool)
 
 
@@ -220,8 +223,8 @@ def stays_healthy_until(lab, berth, pod, text):
 def test_a_search_that_outlasts_the_lease_fails_only_its_pod(lab, berth):
     """The search runs for `filterTimeout`, 10 s."""
     add_numbered_pool(lab)
-    distinct = [{"distinctAttribute": f"{lab.driver}/group"}]
-    lab.api.create(devices.claim("hard", lab.namespace, devices.request(lab.driver, count=17), constraints=distinct))
+    distinct = [{"distinctAttribute": f"{lab.driver}/{name}"} for name in ("row", "column")]
+    lab.api.create(devices.claim("hard", lab.namespace, devices.request(lab.driver, count=26), constraints=distinct))
     lab.add_pod("hard", **devices.using("hard"))
     stays_healthy_until(lab, berth, "hard", "timed out trying to allocate devices")
 

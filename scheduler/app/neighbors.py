@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from scheduler.concurrency.allowance import share_time
 from scheduler.cycle.overcommit import OvercommitReporter
 from scheduler.cycle.rivals.yielding import Yielding
 
@@ -26,6 +27,7 @@ def share_nodes(scheduler: Scheduler, handlers: EventHandlers, pods: Informer[Po
 def isolate_tenants(scheduler: Scheduler) -> None:
     """Enable the throttle. Simulations and shadows leave it off, because wall-clock times would change results."""
     metrics, queue = scheduler.metrics, scheduler.queue
+    share_time()
     queue.throttle.enabled = True
     queue.throttle.on_charge = metrics.expensive_seconds.labels().inc
     metrics.throttled_pods.read(lambda: {(): len(queue.throttled())})

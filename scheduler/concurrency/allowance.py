@@ -34,6 +34,16 @@ class Allowance:
 _CURRENT: Final[ContextVar[Allowance | None]] = ContextVar("allowance", default=None)
 
 
+def share_time() -> None:
+    """Declare that other pods wait for the searches of the current task, and of the tasks that it starts."""
+    _CURRENT.set(Allowance())
+
+
+def is_time_shared() -> bool:
+    """Return whether other pods wait for a search, as in a cluster. In a simulation nothing does."""
+    return _CURRENT.get() is not None
+
+
 def time_left(namespace: str, timeout: float) -> float:
     """Return how much of `timeout` a namespace may still use, which can be negative. Without an allowance it is all."""
     allowance = _CURRENT.get()

@@ -7,22 +7,29 @@ from __future__ import annotations
 
 import hashlib
 from functools import lru_cache
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, TypeVar
+from weakref import WeakValueDictionary
 
 import msgspec
 
 from scheduler.api.nodeaffinity import compile_node_selector
 from scheduler.api.quantity import QuantityError
 from scheduler.devices.capacity import nanos
+from scheduler.devices.ledger import Ledger, ledger_of
+from scheduler.devices.masks import mask_of
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
+    from collections.abc import Callable, Hashable, Iterable, Sequence
 
     from scheduler.api.devices import Device, DeviceTaint, DeviceTaintRule, ResourceSlice, ResourceSliceSpec
     from scheduler.api.node import Node
 
+K = TypeVar("K", bound="Hashable")
+T = TypeVar("T")
+
 INCOMPLETE: Final = "being updated"
 INVALID: Final = "invalid"
+_MAX_DERIVED: Final = 32
 
 Counters = dict[tuple[str, str], int]
 """Amounts in billionths, by counter set and counter."""
@@ -57,11 +64,29 @@ class PoolDevice(msgspec.Struct, frozen=True, gc=False, eq=False):
         return self.device if self.slice.per_device_node_selection else self.slice
 
 
+class Layout(msgspec.Struct, frozen=True, eq=False, weakref=True):
+    """A pool's devices without their names and attribute values. The pools of equal hardware share one layout.
+
+    `attributes` has the names of all attributes. `shared` is the mask of the devices that allow multiple allocations.
+    `selects_nodes` is true if some device has its own node fields.
+    """
+
+    digest: bytes = b""
+    attributes: tuple[str, ...] = ()
+    shared: int = 0
+    selects_nodes: bool = False
+    counters: Counters = {}
+    ledger: Ledger = ledger_of({}, (), ())
+
+
+_layouts: WeakValueDictionary[bytes, Layout] = WeakValueDictionary()
+
+
 class PoolView(msgspec.Struct, frozen=True, eq=False):
     """The newest generation of a pool, as a node sees it.
 
     `state` is "", INCOMPLETE or INVALID, with the cause in `detail`; such a pool has no devices. `others` are the
-    devices of slices for other nodes, which use the same `counters`.
+    devices of slices for other nodes, which use the same `counters`. `indices` has each device's index by its name.
     """
 
     id: PoolId
@@ -70,11 +95,20 @@ class PoolView(msgspec.Struct, frozen=True, eq=False):
     devices: tuple[PoolDevice, ...] = ()
     others: tuple[Device, ...] = ()
     counters: Counters = {}
+    layout: Layout = Layout()
+    indices: dict[str, int] = {}
+    has_binding_conditions: bool = False
+    """Whether some device needs preparation before binding. Such pools are tried last."""
+    _derived: dict[Hashable, Any] = {}
 
-    @property
-    def has_binding_conditions(self) -> bool:
-        """Whether some device needs preparation before binding. Such pools are tried last."""
-        return any(each.device.binding_conditions for each in self.devices)
+    def remember(self, key: K, derive: Callable[[PoolView, K], T]) -> T:
+        """Return `derive(self, key)`, which is computed once unless very many other keys are used."""
+        found: T | None = self._derived.get(key)
+        if found is None:
+            if len(self._derived) >= _MAX_DERIVED:
+                self._derived.clear()
+            found = self._derived[key] = derive(self, key)
+        return found
 
 
 class Pool:
@@ -131,19 +165,21 @@ class Pool:
             if len(every) != expected:
                 return PoolView(self.id, INCOMPLETE, f"{len(every)} of {expected} slices exist")
         devices = tuple(
-            PoolDevice(self.id, device, spec, self._taints(device))
-            for spec in own
-            if not spec.shared_counters
-            for device in spec.devices
+            [
+                PoolDevice(self.id, device, spec, self._taints(device) if self._rules else device.taints)
+                for spec in own
+                if not spec.shared_counters
+                for device in spec.devices
+            ]
         )
         seen = set(map(id, own))
-        others = tuple(device for spec in every if id(spec) not in seen for device in spec.devices)
+        others = tuple([device for spec in every if id(spec) not in seen for device in spec.devices])
         try:
-            counters = _counters(every)
-            _validate([each.device for each in devices], others, counters)
+            indices, layout = _indices(devices), _layout(self.id.driver, devices, others, every)
         except (_InvalidPoolError, QuantityError) as exc:
             return PoolView(self.id, INVALID, str(exc))
-        return PoolView(self.id, devices=devices, others=others, counters=counters)
+        waits = any(each.device.binding_conditions for each in devices)
+        return PoolView(self.id, "", "", devices, others, layout.counters, layout, indices, waits)
 
     def _taints(self, device: Device) -> tuple[DeviceTaint, ...]:
         added = [taint for name, taint in self._rules if name in (None, device.name)]
@@ -196,12 +232,35 @@ def _counters(slices: Iterable[ResourceSliceSpec]) -> Counters:
     return counters
 
 
-def _validate(devices: Sequence[Device], others: Sequence[Device], counters: Counters) -> None:
-    names = set()
-    for device in devices:
-        if device.name in names:
-            raise _InvalidPoolError(f"duplicate device name {device.name}")
-        names.add(device.name)
-    for device in (*devices, *others):
-        for counter_set, name in consumption(device).keys() - counters.keys():
+def _indices(devices: Sequence[PoolDevice]) -> dict[str, int]:
+    indices: dict[str, int] = {}
+    for index, each in enumerate(devices):
+        if indices.setdefault(each.device.name, index) != index:
+            raise _InvalidPoolError(f"duplicate device name {each.device.name}")
+    return indices
+
+
+def _layout(
+    driver: str, devices: Sequence[PoolDevice], others: Sequence[Device], slices: Sequence[ResourceSliceSpec]
+) -> Layout:
+    """Return the layout, which is validated and built only if no other pool has it."""
+    own = [
+        (list(d.attributes), d.capacity, d.consumes_counters, d.allow_multiple_allocations, each.taints)
+        for each in devices
+        for d in (each.device,)
+    ]
+    selects_nodes = any(spec.per_device_node_selection for spec in slices)
+    counter_sets = [spec.shared_counters for spec in slices]
+    content = driver, own, [device.consumes_counters for device in others], counter_sets, selects_nodes
+    digest = hashlib.sha256(msgspec.json.encode(content)).digest()
+    layout = _layouts.get(digest)
+    if layout is None:
+        counters = _counters(slices)
+        needs = [consumption(device) for device in (*(each.device for each in devices), *others)]
+        for counter_set, name in (counter for need in needs for counter in need if counter not in counters):
             raise _InvalidPoolError(f"counter {name} not found in counter set {counter_set}")
+        attributes = tuple(sorted({name for each in devices for name in each.device.attributes}))
+        shared = mask_of(each.device.allow_multiple_allocations for each in devices)
+        ledger = ledger_of(counters, needs[: len(devices)], needs[len(devices) :])
+        layout = _layouts[digest] = Layout(digest, attributes, shared, selects_nodes, counters, ledger)
+    return layout

@@ -29,11 +29,19 @@ if TYPE_CHECKING:
     from scheduler.devices.selectors import SelectorCache
 
 ALL: Final = "All"
+MAX_RESULTS: Final = 32
+"""The most devices that one claim can have."""
+TOO_MANY_DEVICES: Final = "allocation max size exceeded"
+TOO_MANY_REQUESTS: Final = "the pod's claims have too many requests and devices"
 _BLOCKING: Final = ("NoSchedule", "NoExecute")
 
 
 class AllocationError(Exception):
     """A claim cannot be evaluated, as opposed to not fitting. The scheduling attempt fails."""
+
+
+class TooManyDevicesError(Exception):
+    """The alternatives that a search has chosen so far need more than MAX_RESULTS devices."""
 
 
 class Cause(enum.Enum):
@@ -82,6 +90,15 @@ class Request(msgspec.Struct, frozen=True, eq=False):
         self, entry: PoolDevice, node: Node, selectors: SelectorCache, tick: Callable[[], None]
     ) -> Rejection | None:
         """Check the selectors of the class and the request, and the device's nodes. Raises AllocationError."""
+        rejection = self.failing_selector(entry, selectors, tick)
+        if rejection is None and entry.slice.per_device_node_selection and not selects(entry.device, node):
+            return Rejection(Cause.OTHER_NODE)
+        return rejection
+
+    def failing_selector(
+        self, entry: PoolDevice, selectors: SelectorCache, tick: Callable[[], None]
+    ) -> Rejection | None:
+        """Return the first selector of the class or the request that a device fails. Raises AllocationError."""
         for cause, own in ((Cause.CLASS_SELECTOR, self.device_class.spec), (Cause.SELECTOR, self.spec)):
             for index, selector in enumerate(own.selectors):
                 try:
@@ -92,8 +109,6 @@ class Request(msgspec.Struct, frozen=True, eq=False):
                     where = f"claim {claim_key(self.claim)}" if owner is None else f"class {owner}"
                     what = f" on device {entry}: CEL runtime" if exc.at_runtime else ": CEL compile"
                     raise AllocationError(f"{where}: selector #{index}{what} error: {exc}") from exc
-        if entry.slice.per_device_node_selection and not selects(entry.device, node):
-            return Rejection(Cause.OTHER_NODE)
         return None
 
     def consumes(self, entry: PoolDevice) -> dict[str, str] | Rejection:
@@ -147,6 +162,24 @@ def alternatives(
             options.append(Request(claim, (index, number, rank), name, spec, device_class))
         found.append(options)
     return found
+
+
+def validate(claim: ResourceClaim, requests: list[list[Request]], needed: Callable[[Request], int]) -> None:
+    """Raise AllocationError if a claim needs too many devices, or has a constraint of an unknown type."""
+    total = 0
+    for request, options in zip(claim.spec.devices.requests, requests, strict=True):
+        fewest = min(map(needed, options), default=0)
+        if total + fewest > MAX_RESULTS:
+            raise AllocationError(
+                f"claim {claim_key(claim)}, request {request.name}: adding {fewest} devices exceeds the claim "
+                f"limit of {MAX_RESULTS}, with {total} already accounted for"
+            )
+        total += fewest
+    for index, constraint in enumerate(claim.spec.devices.constraints):
+        if constraint.match_attribute is None and constraint.distinct_attribute is None:
+            raise AllocationError(
+                f"claim {claim_key(claim)}, constraint #{index}: empty constraint (unsupported constraint type?)"
+            )
 
 
 def claim_key(claim: ResourceClaim) -> str:

@@ -1,72 +1,29 @@
-"""The depth-first search for the devices of a pod's claims on one node.
-
-It tries devices in kube-scheduler's order, so it finds the same allocation and meets the same errors. Source:
-k8s.io/dynamic-resource-allocation/structured/internal/incubating/allocator_incubating.go.
-"""
+"""The search for the devices of a pod's claims on one node, with kube-scheduler's allocation and errors."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final
 
-from scheduler.devices.picks import Candidate, Picks
 from scheduler.devices.pools import INVALID
-from scheduler.devices.requests import ALL, AllocationError, Cause, Rejection, alternatives, claim_key
+from scheduler.devices.requests import MAX_RESULTS, AllocationError
+from scheduler.devices.solver import Solver
+from scheduler.devices.walk import Walk, constraint_error
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Iterable
 
-    from scheduler.api.devices import ResourceClaim
-    from scheduler.api.node import Node
-    from scheduler.devices.pools import PoolDevice, PoolView
-    from scheduler.devices.requests import Request
-    from scheduler.devices.state import Devices
+    from scheduler.devices.picks import Candidate
+    from scheduler.devices.plan import Plan
+    from scheduler.devices.problem import Problem
+    from scheduler.devices.solver import Pick
 
-MAX_RESULTS: Final = 32
-"""The most devices that one claim can have."""
-_STEPS_PER_TICK: Final = 64
-_IN_USE: Final = Rejection(Cause.IN_USE)
-_TAKEN: Final = Rejection(Cause.TAKEN)
+__all__ = ["MAX_RESULTS", "Search"]
+
+_EXPLAINED_STEPS: Final = 2048
 
 
-class _TooManyDevicesError(Exception):
-    """The alternatives chosen so far need more than MAX_RESULTS devices."""
-
-
-class _Choices(NamedTuple):
-    """The candidates of a request, how many it needs, and the index of the last one with an error, or -1."""
-
-    candidates: list[Candidate]
-    needed: int
-    last_error: int = -1
-
-
-class Search:
-    """One search. `tick` is called regularly, and may yield or raise to end it.
-
-    After `run` succeeded, `picks.by_claim` has the devices. After it failed, `furthest` is the position of the last
-    request that it reached. With `explain`, `rejections` has each request's first reason against each device.
-    """
-
-    def __init__(
-        self,
-        devices: Devices,
-        claims: Sequence[ResourceClaim],
-        node: Node,
-        tick: Callable[[], None],
-        *,
-        explain: bool = False,
-    ) -> None:
-        self._devices = devices
-        self._tick = tick
-        self._steps = 0
-        self._choices: dict[Request, _Choices] = {}
-        self.furthest = (0, 0)
-        self.claims = claims
-        self.node = node
-        self.views = devices.inventory.views(node)
-        self.requests: list[list[list[Request]]] = []
-        self.picks = Picks(len(claims), devices.usage)
-        self.rejections: dict[Request, dict[PoolDevice, Rejection]] | None = {} if explain else None
+class Search(Walk):
+    """One search, decided by the allocator. Only with `explain` does it fill in `furthest` and `rejections`."""
 
     @property
     def met_invalid_pool(self) -> bool:
@@ -74,171 +31,43 @@ class Search:
         return any(view.state == INVALID for view in self.views)
 
     def run(self) -> bool:
-        """Return whether all claims can be allocated. Raises AllocationError."""
-        for index, claim in enumerate(self.claims):
-            self.requests.append(alternatives(claim, index, self._devices.class_named))
-            self._validate(claim, self.requests[-1])
-        try:
-            return self._allocate_request(0, 0)
-        except _TooManyDevicesError:
-            raise AllocationError("allocation max size exceeded") from None
-        except RecursionError:
-            raise AllocationError("the pod's claims have too many requests and devices") from None
-
-    def needed(self, request: Request) -> int:
-        """Return how many devices a request needs on this node."""
-        return self._choices_for(request).needed if request.spec.allocation_mode == ALL else request.spec.count or 1
-
-    def _validate(self, claim: ResourceClaim, requests: list[list[Request]]) -> None:
-        total = 0
-        for request, options in zip(claim.spec.devices.requests, requests, strict=True):
-            fewest = min(map(self.needed, options), default=0)
-            if total + fewest > MAX_RESULTS:
-                raise AllocationError(
-                    f"claim {claim_key(claim)}, request {request.name}: adding {fewest} devices exceeds the claim "
-                    f"limit of {MAX_RESULTS}, with {total} already accounted for"
-                )
-            total += fewest
-        for index, constraint in enumerate(claim.spec.devices.constraints):
-            if constraint.match_attribute is None and constraint.distinct_attribute is None:
-                raise AllocationError(
-                    f"claim {claim_key(claim)}, constraint #{index}: empty constraint (unsupported constraint type?)"
-                )
-
-    # The search proper. Each method returns whether everything from its position on was allocated.
-
-    def _allocate_request(self, claim: int, index: int) -> bool:
-        if claim == len(self.requests):
-            return True
-        if index == len(self.requests[claim]):
-            try:
-                return self._allocate_request(claim + 1, 0)
-            except _TooManyDevicesError:
-                return False
-        too_many = 0
-        options = self.requests[claim][index]
-        for request in options:
-            try:
-                if self._allocate_alternative(request):
-                    return True
-            except _TooManyDevicesError:
-                too_many += 1
-        if too_many == len(options):
-            raise _TooManyDevicesError
-        return False
-
-    def _allocate_alternative(self, request: Request) -> bool:
-        self.furthest = max(self.furthest, request.position[:2])
-        needed = self.needed(request)
-        if needed > MAX_RESULTS - len(self.picks.by_claim[request.position[0]]):
-            raise _TooManyDevicesError
-        return needed > 0 and self._allocate_devices(request, self._choices_for(request), needed, 0)
-
-    def _allocate_devices(self, request: Request, choices: _Choices, needed: int, start: int) -> bool:
-        if not needed:
-            return self._allocate_request(request.position[0], request.position[1] + 1)
-        if request.spec.allocation_mode == ALL:
-            end = start + 1
-        elif self.rejections is not None and not start:
-            end = len(choices.candidates)
-        else:  # Too few candidates follow the later ones, so only an error there can change the outcome.
-            end = max(len(choices.candidates) - needed, choices.last_error) + 1
-        for index in range(start, end):
-            self._steps += 1
-            if not self._steps % _STEPS_PER_TICK:
-                self._tick()
-            candidate = choices.candidates[index]
-            if (rejection := self._check(candidate)) is not None:
-                self._note(request, candidate.entry, rejection)
-                continue
+        """Return whether all claims can be allocated, with the devices in `picks.by_claim`. Raises AllocationError."""
+        self.prepare()
+        if self.rejections is not None and (found := self.walk(steps=_EXPLAINED_STEPS)) is not None:
+            return found
+        allocator = self._devices.allocator
+        plan = allocator.plan(self.claims, self.requests)
+        problem = allocator.problem(plan, self.node, self.views, self._tick)
+        outcome = allocator.solve(plan, problem, self._tick)
+        if outcome.culprit is not None:  # The error of a selector or a capacity is raised while it is evaluated again.
+            raise constraint_error(*self._candidates([outcome.culprit]))
+        if outcome.error:
+            raise AllocationError(outcome.error)
+        if outcome.picks is None and self.rejections is not None:
+            self._explain(plan, problem)
+        for candidate in self._candidates(outcome.picks or ()):
             self.picks.push(candidate)
-            done = False
-            try:
-                done = self._allocate_devices(request, choices, needed - 1, index + 1)
-            finally:
-                if not done:
-                    self.picks.pop(candidate)
-            if done:
-                return True
-        return False
+        return outcome.picks is not None
 
-    def _check(self, candidate: Candidate) -> Rejection | None:
-        """Check a candidate against the devices chosen so far."""
-        picks, request = self.picks, candidate.request
-        if picks.is_taken(candidate):
-            return _TAKEN
-        if candidate.error:
-            raise AllocationError(candidate.error)
-        if rejection := candidate.rejection or picks.check_counters(candidate):
-            return rejection
-        rejection = picks.check_constraints(candidate)
-        if rejection is not None and request.spec.allocation_mode == ALL:
-            raise AllocationError(
-                f"{request.where}: cannot add device {candidate.entry} because a claim constraint would not be "
-                "satisfied"
-            )
-        return rejection or picks.check_capacity(candidate)
+    def _explain(self, plan: Plan, problem: Problem) -> None:
+        """Find the first request that no choice for the earlier ones leaves room for, and walk only that one."""
+        served, picks = 0, tuple["Pick", ...]()
+        while served + 1 < len(plan.steps):
+            outcome = Solver(plan, problem, served + 1).run(self._tick)
+            if outcome.picks is None:
+                break
+            served, picks = served + 1, outcome.picks
+        earlier = self._candidates(picks)
+        for candidate in earlier:
+            self.picks.push(candidate)
+        self.walk(*plan.steps[served].options[0].position[:2], steps=_EXPLAINED_STEPS)
+        for candidate in reversed(earlier):
+            self.picks.pop(candidate)
 
-    # The candidates of a request, which do not depend on the other requests.
-
-    def _choices_for(self, request: Request) -> _Choices:
-        choices = self._choices.get(request)
-        if choices is None:
-            find = self._all_devices if request.spec.allocation_mode == ALL else self._free_devices
-            choices = self._choices[request] = find(request)
-        return choices
-
-    def _all_devices(self, request: Request) -> _Choices:
+    def _candidates(self, picks: Iterable[Pick]) -> list[Candidate]:
+        entries = [(view, entry) for view in self.views for entry in view.devices]
         found = []
-        for view in self.views:
-            if view.state:
-                raise AllocationError(
-                    f"{request.where}: asks for all devices, but resource pool {view.id} is currently {view.state}"
-                )
-            for entry in view.devices:
-                consumes = self._select(request, entry)
-                if isinstance(consumes, Rejection):
-                    self._note(request, entry, consumes)
-                else:
-                    rejection = _IN_USE if self._is_in_use(request, entry) else request.check_taints(entry)
-                    found.append(Candidate(request, entry, view, consumes, rejection=rejection))
-        return _Choices(found, len(found))
-
-    def _free_devices(self, request: Request) -> _Choices:
-        found: list[Candidate] = []
-        last_error = -1
-        for view in self.views:
-            for entry in view.devices:
-                candidate = self._free_device(request, view, entry)
-                if isinstance(candidate, Rejection):
-                    self._note(request, entry, candidate)
-                    continue
-                if candidate.error:
-                    last_error = len(found)
-                found.append(candidate)
-        return _Choices(found, request.spec.count or 1, last_error)
-
-    def _free_device(self, request: Request, view: PoolView, entry: PoolDevice) -> Candidate | Rejection:
-        in_use = self._is_in_use(request, entry)
-        if in_use and self.rejections is None:  # An explanation prefers to say that the device does not match.
-            return _IN_USE
-        try:
-            consumes = self._select(request, entry)
-        except AllocationError as exc:
-            return _IN_USE if in_use else Candidate(request, entry, view, error=str(exc))
-        if isinstance(consumes, Rejection):
-            return consumes
-        return _IN_USE if in_use else request.check_taints(entry) or Candidate(request, entry, view, consumes)
-
-    def _select(self, request: Request, entry: PoolDevice) -> dict[str, str] | Rejection:
-        return request.check_selectors(entry, self.node, self._devices.selectors, self._tick) or request.consumes(entry)
-
-    def _is_in_use(self, request: Request, entry: PoolDevice) -> bool:
-        uses = self._devices.usage.of(entry.pool).get(entry.device.name)
-        if not uses or request.spec.admin_access:
-            return False
-        return not entry.device.allow_multiple_allocations or any(use.consumed is None for use in uses)
-
-    def _note(self, request: Request, entry: PoolDevice, rejection: Rejection) -> None:
-        if self.rejections is not None:
-            self.rejections.setdefault(request, {}).setdefault(entry, rejection)
+        for option, device in picks:
+            claim, index, rank = option.position
+            found.append(self._candidate(self.requests[claim][index][rank], *entries[device]))
+        return found

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 from scheduler.devices.cel_library import cel_problem
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Hashable
+    from collections.abc import Callable, Hashable, Iterable
 
     from scheduler.api.devices import Device
     from scheduler.devices.cel import Selector
@@ -34,12 +34,7 @@ class SelectorCache:
 
     def matches(self, expression: str, driver: str, device: Device, on_miss: Callable[[], None]) -> bool:
         """Return whether a device matches. `on_miss` is called before each slow step. Raises SelectorError."""
-        selector = self._compiled.get(expression)
-        if selector is None:
-            on_miss()
-            if len(self._compiled) >= _MAX_EXPRESSIONS:
-                self._compiled.clear()
-            selector = self._compiled[expression] = _compile(expression)
+        selector = self._compiled.get(expression) or self._compile(expression, on_miss)
         if isinstance(selector, str):
             raise SelectorError(selector, at_runtime=False)
         key = expression, driver, _inputs(device, selector.reads)
@@ -53,6 +48,24 @@ class SelectorCache:
         if isinstance(result, str):
             raise SelectorError(result, at_runtime=True)
         return result
+
+    def reads(self, expressions: Iterable[str], on_miss: Callable[[], None]) -> frozenset[str] | None:
+        """Return the unqualified names of the attributes and capacities that expressions read, or None for any."""
+        names = frozenset[str]()
+        for expression in expressions:
+            selector = self._compiled.get(expression) or self._compile(expression, on_miss)
+            if not isinstance(selector, str):
+                if selector.reads is None:
+                    return None
+                names |= selector.reads
+        return names
+
+    def _compile(self, expression: str, on_miss: Callable[[], None]) -> Selector | str:
+        on_miss()
+        if len(self._compiled) >= _MAX_EXPRESSIONS:
+            self._compiled.clear()
+        selector = self._compiled[expression] = _compile(expression)
+        return selector
 
 
 def _inputs(device: Device, reads: frozenset[str] | None) -> Hashable:

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 from weakref import WeakKeyDictionary
 
 from scheduler.devices import classes
+from scheduler.devices.allocator import Allocator
 from scheduler.devices.inventory import Inventory
 from scheduler.devices.node_groups import NodeGroups
 from scheduler.devices.selectors import SelectorCache
@@ -26,6 +27,7 @@ class Devices:
         self.usage = Usage(state.objects)
         self.groups = NodeGroups(state.nodes, self.inventory, self.usage)
         self.selectors = SelectorCache()
+        self.allocator = Allocator(self.usage, self.selectors)
 
     def class_named(self, name: str) -> DeviceClass | None:
         """Return a DeviceClass, or None."""

@@ -2,7 +2,7 @@
 
 import pytest
 
-from scheduler.devices.requests import AllocationError
+from scheduler.devices.requests import AllocationError, Cause
 from tests.fakes.devices import (
     DRIVER,
     allocated,
@@ -48,15 +48,17 @@ def test_a_failing_selector_is_an_error_only_if_the_search_reaches_the_device():
         chosen(objects, claim("c", exactly(selectors=model_is("a100"), count=3)))
 
 
-def test_too_few_devices_fail_without_trying_their_subsets():
-    ticks = []
-    assert not searched(
-        [resource_slice("n", gpus(31))], claim("c", exactly(count=32)), tick=lambda: ticks.append(1)
-    ).run()
-    assert not ticks
-
-
 def test_very_many_requests_are_an_error_rather_than_a_crash():
     objects = [resource_slice("n", gpus(1, allowMultipleAllocations=True))]
     with pytest.raises(AllocationError, match="too many requests"):
         chosen(objects, *(claim(f"c{index}") for index in range(2000)))
+
+
+def test_a_search_that_is_too_long_to_walk_is_explained_at_the_request_that_fails():
+    """The plain search spends all its steps on the second request, which needs the first one's first choice."""
+    objects = [resource_slice("n", [gpu("rare", "h100"), *gpus(24)])]
+    requests = exactly("any", count=12), exactly("picky", selectors=model_is("h100")), exactly("rest", count=13)
+    search = searched(objects, claim("c", *requests), explain=True)
+    assert (search.run(), search.furthest, search.picks.by_claim) == (False, (0, 2), [[]])
+    causes = [rejection.cause for rejection in search.rejections[search.requests[0][2][0]].values()]
+    assert causes == [Cause.TAKEN] * 13

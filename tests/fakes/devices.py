@@ -26,6 +26,17 @@ def gpus(count, **fields):
     return [gpu(f"gpu-{index}", **fields) for index in range(count)]
 
 
+def puzzle(rows, width):
+    """Return devices on a grid, and a claim for one in each row and column, which only a long search can refuse.
+
+    The last two rows have a device only in the first column. The others have `width` devices each.
+    """
+    cells = [(row, 1 + (row + step) % (rows - 1)) for row in range(rows - 2) for step in range(width)]
+    devices = [gpu(f"gpu-{row}-{column}", str(row), column) for row, column in (*cells, (rows - 2, 0), (rows - 1, 0))]
+    distinct = [{"distinctAttribute": f"{DRIVER}/{name}"} for name in ("model", "numa")]
+    return devices, claim("hard", exactly(count=rows), constraints=distinct)
+
+
 def resource_slice(pool, devices=(), *, name="", count=1, generation=1, **spec):
     """Return a slice, by default for the node that is named like its pool."""
     if not spec.keys() & {"nodeName", "allNodes", "nodeSelector", "perDeviceNodeSelection"}:

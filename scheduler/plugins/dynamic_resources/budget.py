@@ -22,7 +22,7 @@ class SearchTimeoutError(Exception):
 
 
 class Budget:
-    """The time left for one attempt."""
+    """The time left for one attempt, or in a simulation for one node."""
 
     def __init__(self, seconds: float) -> None:
         self._end = time.monotonic() + seconds

@@ -7,15 +7,15 @@ import time
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-import msgspec
 import numpy as np
 import numpy.typing as npt
 
 from scheduler.api.nodeaffinity import compile_node_selector
 from scheduler.cache.nodes import NodeView
-from scheduler.concurrency.allowance import spend
+from scheduler.concurrency.allowance import is_time_shared, spend
 from scheduler.devices.cel_library import cel_problem, selector_problem
-from scheduler.devices.requests import AllocationError
+from scheduler.devices.pools import INVALID
+from scheduler.devices.requests import AllocationError, alternatives
 from scheduler.devices.results import allocation_of, preference
 from scheduler.devices.search import Search
 from scheduler.devices.state import devices_of
@@ -23,15 +23,16 @@ from scheduler.framework.status import error, unresolvable
 from scheduler.framework.vector.node_match import SelectorMatch
 from scheduler.plugins.dynamic_resources import conditions, extended
 from scheduler.plugins.dynamic_resources.budget import Budget, SearchTimeoutError
-from scheduler.plugins.dynamic_resources.kinds import CLASSES
 
 if TYPE_CHECKING:
-    from collections.abc import Hashable, Iterator, Sequence
+    from collections.abc import Iterator, Sequence
 
     from scheduler.api.devices import AllocationResult, ResourceClaim
     from scheduler.cache.pods import PodInfo
     from scheduler.cache.state import ClusterState
     from scheduler.devices.node_groups import Int64s, Rows
+    from scheduler.devices.plan import Plan
+    from scheduler.devices.solver import Pick
     from scheduler.framework.status import Status
     from scheduler.plugins.dynamic_resources.budget import Budgets
     from scheduler.plugins.dynamic_resources.demand import Demand
@@ -179,14 +180,16 @@ class Evaluation:
         for part in parts:
             yield self.classes_on(int(rows[part[0]])), part
 
-    def _key(self, claims: Sequence[ResourceClaim]) -> Hashable:
-        return msgspec.json.encode([claim.spec for claim in claims]), self.devices.objects.version(CLASSES.key)
-
     def _search_all(self, claims: Sequence[ResourceClaim], rows: Rows) -> Int64s:
-        key = self._key(claims)
-        budget = self._budget = self._budget or self._budgets.start(key, self.pod.namespace)
         try:
-            codes, scores = self.devices.groups.gather(key, rows, partial(self._search_one, claims, key, budget))
+            requests = [alternatives(claim, index, self.devices.class_named) for index, claim in enumerate(claims)]
+            plan = self.devices.allocator.plan(claims, requests)
+        except AllocationError:
+            return np.full(len(rows), Verdict.ERROR, np.int64)
+        if self._budget is None and is_time_shared():
+            self._budget = self._budgets.start(plan.key, self.pod.namespace)
+        try:
+            codes, scores = self.devices.groups.gather(plan.key, rows, partial(self._search_one, claims, plan))
         except SearchTimeoutError:
             return np.full(len(rows), Verdict.TIMEOUT, np.int64)
         if self.scores is not None:
@@ -198,21 +201,29 @@ class Evaluation:
         found: Int64s = codes
         return found
 
-    def _search_one(self, claims: Sequence[ResourceClaim], key: Hashable, budget: Budget, row: int) -> tuple[int, int]:
+    def _search_one(self, claims: Sequence[ResourceClaim], plan: Plan, row: int) -> tuple[int, int]:
+        """Return a node's verdict and score. If no other pod waits, the node has a time limit of its own."""
         start = time.monotonic()
-        search = Search(self.devices, claims, self.devices.nodes.node(row), budget.tick)
+        key = plan.key if self._budget else (plan.key, row)
+        tick = (self._budget or self._budgets.start(key)).tick
+        allocator, node = self.devices.allocator, self.devices.nodes.node(row)
+        views = self.devices.inventory.views(node)
         try:
-            budget.tick()
-            if not self._run(search):
-                return Verdict.INVALID_POOL if search.met_invalid_pool else Verdict.NO_DEVICES, 0
+            tick()
+            outcome = allocator.solve(plan, allocator.problem(plan, node, views, tick), tick)
         except AllocationError:
             return Verdict.ERROR, 0
         except SearchTimeoutError:
             self._failed_rows.setdefault(Verdict.TIMEOUT, row)
             self._budgets.timed_out(key, time.monotonic() - start)
             raise
-        pairs = zip(claims, search.picks.by_claim, strict=True)
-        return Verdict.FITS, sum(preference(claim, (pick.request.name for pick in picks)) for claim, picks in pairs)
+        finally:
+            spend(self.pod.namespace, time.monotonic() - start)
+        if outcome.error:
+            return Verdict.ERROR, 0
+        if outcome.picks is None:
+            return Verdict.INVALID_POOL if any(view.state == INVALID for view in views) else Verdict.NO_DEVICES, 0
+        return Verdict.FITS, 0 if self.scores is None else _score(claims, outcome.picks)
 
     def _available(self, claim: ResourceClaim, allocation: AllocationResult, rows: Rows) -> npt.NDArray[np.bool_]:
         """Return a mask of the rows from which an allocated claim can be used."""
@@ -221,3 +232,10 @@ class Evaluation:
         if allocation.node_selector is None:
             return np.ones(len(rows), np.bool_)
         return SelectorMatch(compile_node_selector(allocation.node_selector)).mask(NodeView(self.devices.nodes, rows))
+
+
+def _score(claims: Sequence[ResourceClaim], picks: Sequence[Pick]) -> int:
+    return sum(
+        preference(claim, (option.name for option, _ in picks if option.position[0] == index))
+        for index, claim in enumerate(claims)
+    )

@@ -1,13 +1,15 @@
 """DynamicResources in the scheduling cycle."""
 
 import asyncio
+from types import SimpleNamespace
 
 import pytest
 
 from scheduler.client.kinds import DEVICE_TAINT_RULES, RESOURCE_CLAIMS
+from scheduler.devices.solver import Solver
 from scheduler.framework.interface import PostFilterResult
 from scheduler.framework.status import SKIP, Code, PluginError, unschedulable
-from scheduler.plugins.dynamic_resources import DynamicResources, budget
+from scheduler.plugins.dynamic_resources import DynamicResources, budget, evaluation
 from tests.builders import node, pod, state
 from tests.fakes.devices import (
     DRIVER,
@@ -20,6 +22,7 @@ from tests.fakes.devices import (
     gpu,
     gpus,
     model_is,
+    puzzle,
     resource_slice,
     selectors,
     taint_rule,
@@ -168,8 +171,9 @@ async def test_a_hard_search_yields_times_out_and_is_then_cut_short(monkeypatch)
     monkeypatch.setattr(
         budget.Budget, "__init__", lambda self, seconds: (starts.append(seconds), start(self, seconds))[1]
     )
-    rig = DeviceRig(n=[gpu(f"gpu-{index}", numa=index % 15) for index in range(120)])
-    rig.store(claim("hard", exactly(count=16), constraints=[{"distinctAttribute": f"{DRIVER}/numa"}]))
+    devices, hard = puzzle(24, 12)
+    rig = DeviceRig(n=devices)
+    rig.store(hard)
     rig.put(user("hard"))
     attempt = asyncio.create_task(rig.scheduler.lock.run_exclusive(rig.scheduler.schedule_next))
     await asyncio.sleep(0)
@@ -178,3 +182,38 @@ async def test_a_hard_search_yields_times_out_and_is_then_cut_short(monkeypatch)
     await rig.retry()
     assert "node n: timed out trying to allocate devices" in rig.message("hard")
     assert starts == [2.0, 0.02]
+
+
+@pytest.mark.parametrize(("live", "puzzles", "attempts"), [(False, 3, 1), (True, 3, 3), (True, 1, 1)])
+async def test_a_pod_is_placed_although_its_searches_together_outlast_the_filter_timeout(
+    monkeypatch, live, puzzles, attempts
+):
+    """Each puzzle takes 9 s. A simulation gives every node 10 s, and a live attempt continues the previous one."""
+    devices, hard = puzzle(10, 4)
+    spare = [gpu(f"gpu-{index}", str(index), index) for index in range(10)]
+    rig = DeviceRig(
+        **{f"n{index}": [{"name": f"bare-{n}"} for n in range(index)] + devices for index in range(puzzles)},
+        spare=spare,
+    )
+    rig.queue.throttle.enabled = live
+    rig.store(hard)
+    rig.put(user("hard"))
+    for module in (budget, evaluation):
+        monkeypatch.setattr(module, "time", SimpleNamespace(monotonic=rig.clock))
+    search, lengths = Solver._search, []
+
+    def slowly(solver):
+        for _ in range(90 * (solver._offers[0].devices.bit_count() > len(spare))):
+            rig.clock.advance(0.1)
+            yield
+        yield from search(solver)
+
+    monkeypatch.setattr(Solver, "_search", slowly)
+    while not rig.node_of("hard") and len(lengths) < 10:
+        rig.clock.advance(61)
+        rig.queue.flush_backoff()
+        start = rig.clock.now
+        await rig.run()
+        lengths.append(rig.clock.now - start)
+    assert (rig.node_of("hard"), len(lengths), round(sum(lengths))) == ("spare", attempts, 9 * puzzles)
+    assert (max(lengths) < 10.2) == live

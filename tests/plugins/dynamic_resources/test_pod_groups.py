@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from scheduler.devices.search import Search
+from scheduler.devices.allocator import Allocator
 from scheduler.devices.usage import HOLDS
 from scheduler.plugins.dynamic_resources import budget, evaluation
 from tests.fakes.devices import ClaimAccess, allocated, claim, device_class, gpus, resource_slice, user
@@ -68,15 +68,15 @@ async def test_the_members_searches_share_one_filter_timeout_in_a_live_scheduler
     rig.queue.throttle.enabled = live
     for module in (budget, evaluation):
         monkeypatch.setattr(module, "time", SimpleNamespace(monotonic=rig.clock))
-    run, start = Search.run, rig.clock.now
+    solve, start = Allocator.solve, rig.clock.now
 
-    def for_three_seconds(search):
+    def for_three_seconds(allocator, plan, problem, tick):
         for _ in range(30):
             rig.clock.advance(0.1)
-            search._tick()
-        return run(search)
+            tick()
+        return solve(allocator, plan, problem, tick)
 
-    monkeypatch.setattr(Search, "run", for_three_seconds)
+    monkeypatch.setattr(Allocator, "solve", for_three_seconds)
     rig.gpu_gang("g", 6)
     await rig.step()
     assert len(rig.bound()) == bound

@@ -1,0 +1,194 @@
+"""Reduces a node's devices to what a plan reads from them. Nodes with equal problems share one search.
+
+A problem has no names and no attribute values: only which devices each request can have, which devices have equal
+values, and what is left of counters and capacities. All sets of devices are masks over the node's devices.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+from scheduler.devices.capacity import nanos
+from scheduler.devices.masks import indices, mask_of
+from scheduler.devices.picks import attribute_of, is_readable
+from scheduler.devices.pools import selects
+from scheduler.devices.requests import ALL, AllocationError
+from scheduler.devices.usage import total_consumed
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
+
+    from scheduler.api.devices import DeviceAttribute
+    from scheduler.api.node import Node
+    from scheduler.devices.ledger import Ledger
+    from scheduler.devices.matches import MatchCache
+    from scheduler.devices.plan import Criteria, Plan
+    from scheduler.devices.pools import PoolDevice, PoolView
+    from scheduler.devices.usage import PoolUses, Usage
+
+Amounts = tuple[tuple[int, tuple[int, ...]], ...]
+"""For some devices, the index and an amount of each capacity, in billionths."""
+
+
+class Offer(NamedTuple):
+    """The candidates for one `Criteria`, and the capacity that they would give.
+
+    Reaching one of `errors` ends the search. Only a request for all devices has `blocked` ones, which are in use or
+    tainted.
+    """
+
+    devices: int
+    errors: int
+    blocked: int
+    amounts: Amounts
+
+
+class Values(NamedTuple):
+    """The candidates that have an attribute: one mask for each value, and one for the values that cannot be read."""
+
+    groups: tuple[int, ...]
+    unreadable: int
+
+
+class Account(NamedTuple):
+    """A pool's counters, and the index of its first device."""
+
+    ledger: Ledger
+    free: int
+    offset: int
+
+
+class Problem(NamedTuple):
+    """The input of a search. `offers` and `values` follow the plan's criteria and attributes.
+
+    `shared` are the candidates that allow multiple allocations, and `counted` those of them whose counters are already
+    taken. `rooms` has the free capacity of the candidates for which it matters.
+    """
+
+    offers: tuple[Offer, ...]
+    values: tuple[Values, ...]
+    accounts: tuple[Account, ...]
+    shared: int
+    counted: int
+    rooms: Amounts
+
+
+class _Stock(NamedTuple):
+    """A pool on a node. Its masks are over the pool's own devices.
+
+    `busy` are unavailable without admin access, `sharing` have shares, and `here` are for this node.
+    """
+
+    view: PoolView
+    uses: PoolUses
+    offset: int
+    used: int
+    busy: int
+    sharing: int
+    here: int
+
+
+def problem_of(
+    plan: Plan, node: Node, views: Sequence[PoolView], usage: Usage, matches: MatchCache, tick: Callable[[], None]
+) -> Problem:
+    """Return a node's problem. Raises AllocationError if a request for all devices cannot be evaluated."""
+    stocks, offset = [], 0
+    for view in views:
+        stocks.append(_stock(view, usage.of(view.id), offset, node))
+        offset += len(view.devices)
+    rooms: dict[int, tuple[int, ...]] = {}
+    offers = tuple([_offer(criteria, stocks, matches, tick, rooms) for criteria in plan.criteria])
+    candidates = shared = counted = 0
+    for offer in offers:
+        candidates |= offer.devices
+    accounts = []
+    for stock in stocks:
+        layout, own = stock.view.layout, candidates >> stock.offset
+        shared |= (layout.shared & own) << stock.offset
+        if layout.ledger.consumers & own:
+            counted |= (layout.shared & stock.sharing & own) << stock.offset
+            accounts.append(Account(layout.ledger, _free_counters(stock), stock.offset))
+    values = tuple([_values(name, stocks, candidates) for name in plan.attributes])
+    return Problem(offers, values, tuple(accounts), shared, counted, tuple(rooms.items()))
+
+
+def _stock(view: PoolView, uses: PoolUses, offset: int, node: Node) -> _Stock:
+    whole = sharing = 0
+    for name, own in uses.items():
+        if (index := view.indices.get(name)) is not None:
+            for use in own:
+                if use.consumed is None:
+                    whole |= 1 << index
+                else:
+                    sharing |= 1 << index
+    here = (1 << len(view.devices)) - 1
+    if view.layout.selects_nodes:
+        here = mask_of(not each.slice.per_device_node_selection or selects(each.device, node) for each in view.devices)
+    return _Stock(view, uses, offset, whole | sharing, whole | sharing & ~view.layout.shared, sharing, here)
+
+
+def _offer(
+    criteria: Criteria,
+    stocks: Sequence[_Stock],
+    matches: MatchCache,
+    tick: Callable[[], None],
+    rooms: dict[int, tuple[int, ...]],
+) -> Offer:
+    """Return the offer, and add the free capacity of its devices to `rooms`."""
+    spec = criteria.request.spec
+    needs_all = spec.allocation_mode == ALL
+    devices = errors = blocked = 0
+    amounts = []
+    for view, uses, offset, _, busy, sharing, here in stocks:
+        taken = 0 if spec.admin_access else busy
+        wanted = (1 << len(view.devices)) - 1 & ~(0 if needs_all else taken)
+        if needs_all and view.state:
+            raise AllocationError(f"resource pool {view.id} is {view.state}")
+        if not wanted:
+            continue
+        found = matches.of(criteria, view, wanted, tick)
+        own, failed = found.suitable & wanted & here, (found.selector_errors | found.capacity_errors & here) & wanted
+        if not needs_all:
+            own &= ~found.tainted
+        elif failed:
+            raise AllocationError(f"a device of pool {view.id} cannot be evaluated")
+        devices |= own << offset
+        errors |= failed << offset
+        blocked |= (own & (taken | found.tainted)) << offset
+        for index in indices(own & (view.layout.shared | sharing)) if found.amounts else ():
+            if index in found.amounts:
+                amounts.append((offset + index, found.amounts[index]))
+                rooms[offset + index] = _room(view.devices[index], uses)
+    return Offer(devices, errors, blocked, tuple(amounts))
+
+
+def _room(entry: PoolDevice, uses: PoolUses) -> tuple[int, ...]:
+    used = total_consumed(uses.get(entry.device.name, ()))
+    return tuple([nanos(each.value) - used.get(name, 0) for name, each in entry.device.capacity.items()])
+
+
+def _free_counters(stock: _Stock) -> int:
+    view, ledger = stock.view, stock.view.layout.ledger
+    elsewhere = mask_of(device.name in stock.uses for device in view.others) if view.others else 0
+    return ledger.full - sum([ledger.needs[index] for index in indices(stock.used | elsewhere << len(view.devices))])
+
+
+def _values(name: str, stocks: Sequence[_Stock], candidates: int) -> Values:
+    groups: dict[DeviceAttribute | None, int] = {}
+    for stock in stocks:
+        own = candidates >> stock.offset
+        for value, devices in stock.view.remember(name, _by_value):
+            if devices & own:
+                groups[value] = groups.get(value, 0) | (devices & own) << stock.offset
+    unreadable = groups.pop(None, 0)
+    return Values(tuple(groups.values()), unreadable)
+
+
+def _by_value(view: PoolView, name: str) -> tuple[tuple[DeviceAttribute | None, int], ...]:
+    """Return each value of an attribute with its devices. None stands for all values that cannot be read."""
+    groups: dict[DeviceAttribute | None, int] = {}
+    for index, entry in enumerate(view.devices):
+        if (value := attribute_of(entry, name)) is not None:
+            key = value if is_readable(value) else None
+            groups[key] = groups.get(key, 0) | 1 << index
+    return tuple(groups.items())

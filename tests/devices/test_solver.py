@@ -1,0 +1,140 @@
+"""The shared and pruned search must give the plain one's devices and errors."""
+
+import random
+
+import pytest
+
+from scheduler.devices import solver
+from scheduler.devices.requests import AllocationError
+from scheduler.devices.search import Search
+from scheduler.devices.state import devices_of
+from scheduler.devices.walk import Walk
+from tests.devices.generated import NODES, generate
+from tests.fakes.devices import DRIVER, claim, cluster_with, exactly, gpu, resource_slice, selectors
+
+CASES = 400
+
+
+def result(search, run):
+    try:
+        found = run()
+    except AllocationError as exc:
+        return str(exc)
+    picks = [(pick.request.name, str(pick.entry), pick.consumes) for own in search.picks.by_claim for pick in own]
+    return picks if found else found
+
+
+def results(seed):
+    """Yield the plain and the fast result for each claim set on each node. The plain one is None if it is too slow."""
+    objects, claim_sets = generate(random.Random(seed))
+    cluster = cluster_with(*objects, nodes=NODES)
+    for claims in claim_sets:
+        for row in range(len(NODES)):
+            arguments = devices_of(cluster), claims, cluster.nodes.node(row), lambda: None
+            plain, fast = Walk(*arguments), Search(*arguments)
+            yield result(plain, lambda walk=plain: walk.prepare() or walk.walk(steps=20_000)), result(fast, fast.run)
+
+
+def differs(seed):
+    try:
+        return any(plain is not None and plain != fast for plain, fast in results(seed))
+    except AssertionError:  # The search chose a device that does not suit its request.
+        return True
+
+
+@pytest.fixture
+def always_counting(monkeypatch):
+    """Small cases would rarely wait long enough for a second count."""
+    monkeypatch.setattr(solver, "_TRIES_PER_COUNT", 0)
+
+
+@pytest.mark.usefixtures("always_counting")
+def test_generated_searches_agree_with_the_plain_search():
+    kinds = dict.fromkeys((list, bool, str, type(None)), 0)
+    for seed in range(CASES):
+        for plain, fast in results(seed):
+            kinds[type(plain)] += 1
+            assert plain is None or fast == plain, seed
+    assert min(kinds[list], kinds[bool], kinds[str]) > CASES / 4 > kinds[type(None)]
+
+
+@pytest.mark.usefixtures("always_counting")
+@pytest.mark.parametrize(
+    ("target", "fault"),
+    [
+        ("solver.Solver._find_horizons", lambda self: [len(self._steps)] * (len(self._steps) + 1)),
+        ("solver.Solver._find_twins", lambda self, device: self._candidates),
+        ("ledger.Ledger.most", lambda self, devices, free: min(devices.bit_count(), 1)),
+        ("matches._digest", lambda view, reads: view.layout.digest),
+        ("problem._free_counters", lambda stock: stock.view.layout.ledger.full),
+        ("problem.is_readable", lambda value: True),
+    ],
+)
+def test_the_comparison_notices_an_unsound_shortcut(monkeypatch, target, fault):
+    monkeypatch.setattr(f"scheduler.devices.{target}", fault)
+    assert any(map(differs, range(CASES)))
+
+
+def tries(objects, *claims):
+    """Return how many devices a search tries before it fails."""
+    cluster = cluster_with(*objects)
+    search = Search(devices_of(cluster), claims, cluster.nodes.node(0), lambda: None)
+    search.prepare()
+    allocator = devices_of(cluster).allocator
+    plan = allocator.plan(claims, search.requests)
+    own = solver.Solver(plan, allocator.problem(plan, search.node, search.views, lambda: None))
+    assert own.run(lambda: None) == solver.Outcome()
+    return own.tries
+
+
+def pairs(count):
+    kinds = {kind: selectors(f'device.attributes["{DRIVER}"].model == "{kind}"') for kind in ("gpu", "nic")}
+    requests = [exactly(f"{kind}{index}", selectors=kinds[kind]) for index in range(count) for kind in kinds]
+    aligned = [{"matchAttribute": f"{DRIVER}/numa", "requests": [f"gpu{i}", f"nic{i}"]} for i in range(count)]
+    return claim("c", *requests, constraints=aligned)
+
+
+def numbered(model, *numas):
+    return [gpu(f"{model}-{index}", model, numa) for index, numa in enumerate(numas)]
+
+
+@pytest.mark.parametrize(
+    ("devices", "wanted"),
+    [
+        (numbered("gpu", *range(31)), claim("c", exactly(count=32))),
+        (numbered("gpu", *range(7)) + numbered("nic", *range(8)), pairs(8)),
+        (numbered("gpu", *range(8)) + numbered("nic", *range(1, 9)), pairs(8)),
+        (
+            numbered("gpu", *[0, 1] * 15),
+            claim("c", exactly(count=16), constraints=[{"matchAttribute": f"{DRIVER}/numa"}]),
+        ),
+        (
+            numbered("gpu", *[*range(15)] * 4),
+            claim("c", exactly(count=16), constraints=[{"distinctAttribute": f"{DRIVER}/numa"}]),
+        ),
+    ],
+    ids=["too few", "too few for all requests", "too few aligned", "too few of one value", "too few values"],
+)
+def test_counting_rejects_a_node_before_the_search(devices, wanted):
+    assert tries([resource_slice("n", devices)], wanted) == 0
+
+
+def test_counting_rejects_more_partitions_than_the_counters_hold():
+    def part(index):
+        return gpu(f"part-{index}", consumesCounters=[{"counterSet": f"card-{index % 4}", "counters": amount(3)}])
+
+    def amount(value):
+        return {"cores": {"value": str(value)}}
+
+    counters = [{"name": f"card-{index}", "counters": amount(7)} for index in range(4)]
+    objects = [
+        resource_slice("n", name="counters", count=2, sharedCounters=counters),
+        resource_slice("n", [part(index) for index in range(40)], count=2),
+    ]
+    assert tries(objects, claim("c", exactly(count=9))) == 0
+
+
+def test_permutations_and_equal_devices_are_tried_once():
+    """Counting misses this one: each value has a pair, but only 7 pairs exist."""
+    devices = numbered("gpu", *[0] * 8, 1, 1, 2, 2) + numbered("nic", 0, 0, 0, *[1] * 8, *[2] * 8)
+    assert 0 < tries([resource_slice("n", devices)], pairs(8)) < 1000
