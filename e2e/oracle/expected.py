@@ -31,6 +31,7 @@ PROFILES = (
     "preemption",
     "combined",
     "dra",
+    "hardware",
     "mixed",
 )
 """All profiles of the generator."""

@@ -10,6 +10,7 @@ from e2e.oracle.cases import nominations, resizes
 from e2e.oracle.cases.binding import binding
 from e2e.oracle.cases.case import Case, Object
 from e2e.oracle.cases.dra.profile import dra
+from e2e.oracle.cases.dra.realistic import realistic
 from e2e.oracle.cases.events import events
 from e2e.oracle.cases.nodes import basic, image, nodeaffinity, taints
 from e2e.oracle.cases.pods import interpod, spread
@@ -39,8 +40,8 @@ PROFILES = {
     "scoring": scoring,
 }
 """How a case of each kind is made. The profiles ``mixed`` and ``combined`` join several, ``storage`` is volumes with
-what is rare there, ``binding`` takes both to the end of the binding cycle, ``sampling`` has many nodes, and ``all`` is
-each of this table in turn, mixed twice."""
+what is rare there, ``binding`` takes both to the end of the binding cycle, ``sampling`` has many nodes,
+``hardware`` the slices of real device drivers, and ``all`` is each of this table in turn, mixed twice."""
 
 
 def combined(c: Case) -> None:
@@ -86,6 +87,7 @@ _MAKERS: dict[str, Callable[[Case], None]] = {
     "storage": storage,
     "binding": binding,
     "sampling": sampling,
+    "hardware": realistic,
 }
 ALL = (*_MAKERS, "all")
 """Whatever ``generate`` takes."""
@@ -101,7 +103,7 @@ def generate(profile: str, n: int, seed: int, first: int = 0) -> Iterator[bytes]
 
 def _case(name: str, number: int, seed: int) -> Object:
     rng = random.Random(f"{seed}/{name}/{number}")
-    c = Case(rng, hi=20 if name in ("preemption", "dra") else 40)
+    c = Case(rng, hi=20 if name in ("preemption", "dra", "hardware") else 40)
     _MAKERS[name](c)
     if (
         name not in ("resources", "preemption", "scoring")

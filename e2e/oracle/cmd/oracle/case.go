@@ -12,7 +12,7 @@ import (
 	"k8s.io/kubernetes/pkg/scheduler/apis/config/validation"
 )
 
-type options struct{ check, defaults, debug, realInformers bool }
+type options struct{ check, defaults, debug, realInformers, cost bool }
 
 type inputCase struct {
 	ID      any               `json:"id"`
@@ -92,6 +92,7 @@ type result struct {
 	Hints         [][]hinted            `json:"hints,omitempty"`
 	Sampled       []sampled             `json:"sampled,omitempty"`
 	Bound         *bound                `json:"bound,omitempty"`
+	Cost          *cost                 `json:"cost,omitempty"`
 	Error         string                `json:"error,omitempty"`
 }
 
