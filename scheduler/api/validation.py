@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 _KEY_FORMAT: Final = "([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]"
 _VALUE_FORMAT: Final = f"({_KEY_FORMAT})?"
 _LABEL_FORMAT: Final = "[a-z0-9]([-a-z0-9]*[a-z0-9])?"
+_DNS1035_FORMAT: Final = "[a-z]([-a-z0-9]*[a-z0-9])?"
 _SUBDOMAIN_FORMAT: Final = rf"{_LABEL_FORMAT}(\.{_LABEL_FORMAT})*"
 
 _KEY: Final = re.compile(_KEY_FORMAT)
@@ -44,6 +45,20 @@ _SUBDOMAIN_MESSAGE: Final = _explained(
     "and must start and end with an alphanumeric character",
     _SUBDOMAIN_FORMAT,
     "example.com",
+)
+_LABEL_MESSAGE: Final = _explained(
+    "a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', "
+    "and must start and end with an alphanumeric character",
+    _LABEL_FORMAT,
+    "my-name",
+    "123-abc",
+)
+_DNS1035_MESSAGE: Final = _explained(
+    "a DNS-1035 label must consist of lower case alphanumeric characters or '-', "
+    "start with an alphabetic character, and end with an alphanumeric character",
+    _DNS1035_FORMAT,
+    "my-name",
+    "abc-123",
 )
 
 _MAX_LABEL: Final = 63
@@ -80,6 +95,22 @@ def label_value_problems(value: str) -> tuple[str, ...]:
     return tuple(problems)
 
 
+def dns_label_problems(name: str) -> list[str]:
+    """Return the validation errors of a lowercase RFC 1123 label (``IsDNS1123Label``), if any."""
+    message = "must not contain dots" if _SUBDOMAIN.fullmatch(name) else _LABEL_MESSAGE
+    return _name_problems(name, _MAX_LABEL, _LABEL_FORMAT, message)
+
+
+def dns1035_label_problems(name: str) -> list[str]:
+    """Return the validation errors of an RFC 1035 label (``IsDNS1035Label``), if any."""
+    return _name_problems(name, _MAX_LABEL, _DNS1035_FORMAT, _DNS1035_MESSAGE)
+
+
+def dns_subdomain_problems(name: str) -> list[str]:
+    """Return the validation errors of a lowercase RFC 1123 subdomain (``IsDNS1123Subdomain``), if any."""
+    return _name_problems(name, _MAX_SUBDOMAIN, _SUBDOMAIN_FORMAT, _SUBDOMAIN_MESSAGE)
+
+
 def is_dns_subdomain(name: str) -> bool:
     """Return whether the name is a lowercase RFC 1123 subdomain."""
     return not _prefix_problems(name)
@@ -101,15 +132,15 @@ def aggregate(problems: Iterable[str]) -> str:
     return distinct[0] if len(distinct) == 1 else f"[{', '.join(distinct)}]"
 
 
+def _name_problems(name: str, most: int, pattern: str, message: str, unit: str = "characters") -> list[str]:
+    too_long = [f"must be no more than {most} {unit}"] if _bytes(name) > most else []
+    return too_long if re.fullmatch(pattern, name) else [*too_long, message]
+
+
 def _prefix_problems(prefix: str) -> list[str]:
     if not prefix:
         return ["must be non-empty"]
-    problems = []
-    if _bytes(prefix) > _MAX_SUBDOMAIN:
-        problems.append(f"must be no more than {_MAX_SUBDOMAIN} bytes")
-    if not _SUBDOMAIN.fullmatch(prefix):
-        problems.append(_SUBDOMAIN_MESSAGE)
-    return problems
+    return _name_problems(prefix, _MAX_SUBDOMAIN, _SUBDOMAIN_FORMAT, _SUBDOMAIN_MESSAGE, "bytes")
 
 
 def _bytes(text: str) -> int:
