@@ -57,6 +57,11 @@ def test_what_is_listed_as_unsupported_compiles_in_kubernetes(program):
     assert [each for each, answer in answers.items() if "compileError" in answer] == []
 
 
+def test_the_unsupported_values_are_true_in_kubernetes(program):
+    answers = ask(program, corpus.UNSUPPORTED_VALUES, corpus.DEVICES[:1])
+    assert answers == [[True]] * len(corpus.UNSUPPORTED_VALUES)
+
+
 def test_the_api_server_also_refuses_a_range_of_unknown_length(program):
     assert run(program, ["lists.range(size($A)).size() > 3", "lists.range(3).size() > 3"], []) == [
         {"tooExpensive": True},

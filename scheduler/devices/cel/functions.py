@@ -1,26 +1,39 @@
 """The functions of Kubernetes' CEL environment that the library lacks, with their signatures.
 
-Source: k8s.io/apiserver/pkg/cel/library (quantity.go, semverlib.go, lists.go, regex.go, ip.go, cidr.go).
+Source: k8s.io/apiserver/pkg/cel/library and github.com/google/cel-go/ext.
 """
 
 from __future__ import annotations
 
 from dataclasses import dataclass
-from itertools import pairwise
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 from scheduler.api import quantity
 from scheduler.api.amount import DECIMAL_SI, Quantity
 from scheduler.api.int64 import fits64, low64
-from scheduler.devices.cel import network, patterns, semver, strings
-from scheduler.devices.cel.values import CIDR, IP, QUANTITY, SEMVER, Computed, pack, type_of, unpack
+from scheduler.devices.cel import formats, interpolation, lists, network, patterns, semver, strings, times, urls
+from scheduler.devices.cel.errors import NO_OVERLOAD
+from scheduler.devices.cel.values import (
+    CIDR,
+    FORMAT,
+    IP,
+    OPAQUE,
+    QUANTITY,
+    SEMVER,
+    URL,
+    Computed,
+    TypeName,
+    pack,
+    type_of,
+    unpack,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-NO_OVERLOAD: Final = "no such overload"
-
 _STRING, _INT, _BOOL, _STRINGS = "string", "int", "bool", "list<string>"
+_LISTS: Final = ("list", "list")
 
 
 @dataclass(slots=True, frozen=True)
@@ -80,58 +93,8 @@ def _sub(amount: Quantity, other: Quantity | int) -> Computed:
     return _add(amount, -other)
 
 
-def _quantities_equal(amount: Quantity, other: Quantity) -> bool:
-    if isinstance(other, Computed):
-        raise ValueError(NO_OVERLOAD)
-    return amount == other
-
-
 def _semver(text: str, normalize: object = False) -> semver.Semver:
     return semver.parse(semver.normalize(text) if normalize else text)
-
-
-def _equal(a: object, b: object) -> bool:
-    """Compare as CEL does, where `true` is not 1."""
-    if isinstance(a, list) and isinstance(b, list):
-        return len(a) == len(b) and all(map(_equal, a, b))
-    if isinstance(a, dict) and isinstance(b, dict):
-        return a.keys() == b.keys() and all(_equal(value, b[key]) for key, value in a.items())
-    return isinstance(a, bool) == isinstance(b, bool) and not isinstance(b, Computed) and a == b
-
-
-def _positions(items: list[object], item: object) -> list[int]:
-    return [at for at, each in enumerate(items) if _equal(each, item)] or [-1]
-
-
-def _includes(target: object, item: object) -> bool:
-    return any(_equal(each, item) for each in (target if isinstance(target, list) else [target]))
-
-
-def _comparable(items: list[Any]) -> list[Any]:
-    types = set(map(type_of, items))
-    if not (types <= {_INT, "double"} or types in ({_STRING}, {_BOOL})):
-        raise ValueError(NO_OVERLOAD)
-    return items
-
-
-def _extreme(choose: Callable[[list[Any]], object]) -> Callable[[list[Any]], object]:
-    def extreme(items: list[Any]) -> object:
-        if not items:
-            raise ValueError(f"{choose.__name__} called on empty list")
-        return choose(_comparable(items))
-
-    return extreme
-
-
-def _sum(items: list[Any]) -> object:
-    if set(map(type_of, items)) not in (set(), {_INT}, {"double"}):
-        raise ValueError(NO_OVERLOAD)
-    total = 0
-    for item in items:
-        total += item
-        if isinstance(item, int) and not fits64(total):
-            raise ValueError("integer overflow")
-    return total
 
 
 def _contains(parse: Callable[[str], network.Address | network.Cidr]) -> Callable[[network.Cidr, str], bool]:
@@ -157,16 +120,6 @@ def _ordering(type_: str) -> list[Overload]:
     ]
 
 
-def _aggregates(type_: str) -> list[Overload]:
-    items = (f"list<{type_}>",)
-    return [
-        Overload(".isSorted", items, _BOOL, lambda each: not any(a > b for a, b in pairwise(_comparable(each)))),
-        Overload(".min", items, type_, _extreme(min)),
-        Overload(".max", items, type_, _extreme(max)),
-        *([Overload(".sum", items, type_, _sum)] if type_ in (_INT, "double") else []),
-    ]
-
-
 OVERLOADS: Final = (
     Overload("quantity", (_STRING,), QUANTITY, _quantity),
     Overload("isQuantity", (_STRING,), _BOOL, _succeeds(_quantity)),
@@ -177,9 +130,6 @@ OVERLOADS: Final = (
     *(Overload(".add", (QUANTITY, other), QUANTITY, _add) for other in (QUANTITY, _INT)),
     *(Overload(".sub", (QUANTITY, other), QUANTITY, _sub) for other in (QUANTITY, _INT)),
     *_ordering(QUANTITY),
-    Overload("@_==_", (QUANTITY, QUANTITY), _BOOL, _quantities_equal),
-    Overload("@_!=_", (QUANTITY, QUANTITY), _BOOL, lambda a, b: not _equal(a, b)),
-    Overload("@@in", (QUANTITY, "list"), _BOOL, lambda item, items: any(_equal(item, each) for each in items)),
     *_optional("semver", (_STRING,), _BOOL, SEMVER, _semver),
     *_optional("isSemver", (_STRING,), _BOOL, _BOOL, _succeeds(_semver)),
     Overload(".major", (SEMVER,), _INT, lambda version: low64(version.numbers[0])),
@@ -202,11 +152,22 @@ OVERLOADS: Final = (
     Overload("@beforeFind", (_STRING, _STRING), _STRINGS, patterns.before_find),
     Overload("@find", (_STRING,), _STRING, patterns.first_marked),
     *_optional("@findAll", (_STRING,), _INT, _STRINGS, patterns.all_marked),
-    *(overload for type_ in (_INT, "double", _BOOL, _STRING) for overload in _aggregates(type_)),
-    Overload(".indexOf", ("list<dyn>", "dyn"), _INT, lambda items, item: _positions(items, item)[0]),
-    Overload(".lastIndexOf", ("list<dyn>", "dyn"), _INT, lambda items, item: _positions(items, item)[-1]),
-    Overload(".includes", ("dyn", "dyn"), _BOOL, _includes),
-    Overload("@comparable", ("list",), "list", _comparable),
+    Overload(".format", (_STRING, "list<dyn>"), _STRING, interpolation.interpolate),
+    Overload("@_==_", ("dyn", "dyn"), _BOOL, lists.equal),
+    Overload("@_!=_", ("dyn", "dyn"), _BOOL, lambda a, b: not lists.same(a, b)),
+    *(Overload("@in", (type_, "dyn"), _BOOL, lists.contains) for type_ in ("list", "map")),
+    *(Overload(".isSorted", (f"list<{type_}>",), _BOOL, lists.is_sorted) for type_ in lists.ORDERED),
+    Overload("@min", ("list",), _INT, partial(lists.extreme_position, min)),
+    Overload("@max", ("list",), _INT, partial(lists.extreme_position, max)),
+    Overload("@sum", ("list",), "dyn", lists.total),
+    Overload("@distinct", ("list",), "list", lists.distinct_positions),
+    Overload("@comparable", ("list",), _BOOL, _succeeds(lists.comparable)),
+    Overload(".indexOf", ("list<dyn>", "dyn"), _INT, lambda items, item: lists.positions(items, item)[0]),
+    Overload(".lastIndexOf", ("list<dyn>", "dyn"), _INT, lambda items, item: lists.positions(items, item)[-1]),
+    Overload(".includes", ("dyn", "dyn"), _BOOL, lists.includes),
+    Overload("@sets.contains", _LISTS, _BOOL, lists.contains_all),
+    Overload("@sets.equivalent", _LISTS, _BOOL, lambda a, b: lists.contains_all(a, b) and lists.contains_all(b, a)),
+    Overload("@sets.intersects", _LISTS, _BOOL, lambda a, b: any(lists.contains(b, each) for each in a)),
     Overload("ip", (_STRING,), IP, network.parse_address),
     Overload("isIP", (_STRING,), _BOOL, _succeeds(network.parse_address)),
     Overload("ip.isCanonical", (_STRING,), _BOOL, lambda text: str(network.parse_address(text)) == text),
@@ -225,9 +186,26 @@ OVERLOADS: Final = (
     Overload(".ip", (CIDR,), IP, lambda cidr: cidr.address),
     Overload(".prefixLength", (CIDR,), _INT, lambda cidr: cidr.length),
     Overload(".masked", (CIDR,), CIDR, network.Cidr.masked),
-    *(Overload("@string", (type_,), _STRING, str) for type_ in (_STRING, _INT, IP, CIDR)),
-    Overload("@string", (_BOOL,), _STRING, lambda value: "true" if value else "false"),
-    Overload("@string", ("double",), _STRING, strings.of_double),
+    Overload("url", (_STRING,), URL, urls.parse),
+    Overload("isURL", (_STRING,), _BOOL, _succeeds(urls.check)),
+    Overload(".getScheme", (URL,), _STRING, lambda url: url.scheme),
+    Overload(".getHost", (URL,), _STRING, lambda url: url.host),
+    Overload(".getHostname", (URL,), _STRING, lambda url: url.host_and_port()[0]),
+    Overload(".getPort", (URL,), _STRING, lambda url: url.host_and_port()[1]),
+    Overload(".getEscapedPath", (URL,), _STRING, lambda url: url.escaped_path),
+    Overload(".getQuery", (URL,), "map<string,list<string>>", urls.Url.query),
+    *(Overload(f"format.{name}", (), FORMAT, partial(formats.Format, name)) for name in formats.NAMES),
+    Overload("@named", (_STRING,), "list", lambda name: [formats.Format(name)] if name in formats.NAMES else []),
+    Overload("@validate", (FORMAT, _STRING), _STRINGS, formats.Format.problems),
+    Overload("@getMilliseconds", ("duration",), _INT, times.Duration.milliseconds),
+    Overload("@int", ("duration",), _INT, lambda duration: duration.nanoseconds),
+    Overload("@noteOffset", (_INT,), _INT, times.note_offset),
+    Overload("@timestampText", ("timestamp", "dyn"), _STRING, times.Timestamp.as_parsed_from),
+    Overload("@bytes", (_STRING,), "bytes", str.encode),
+    Overload("@bytes", ("bytes",), "bytes", bytes),
+    Overload("@_+_", ("bytes", "bytes"), "bytes", bytes.__add__),
+    *(Overload("@type", (type_,), "type", lambda value: TypeName(type_of(value))) for type_ in OPAQUE),
+    *(Overload("@string", (type_,), _STRING, interpolation.as_string) for type_ in (*lists.ORDERED, IP, CIDR)),
 )
 NAMES: Final = frozenset(overload.name for overload in OVERLOADS)
 

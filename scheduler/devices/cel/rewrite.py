@@ -1,20 +1,29 @@
 """Rewrites a checked expression into one that the library evaluates as Kubernetes evaluates the original.
 
-- An unknown domain in `device.attributes` or `device.capacity` gives an empty map.
-- The functions in `functions` become calls into Python.
-- Built-in functions refuse the bytes that stand for a version (see `values`).
+- The functions in `functions` become calls into Python, and those in `loops` become loops.
+- Built-in functions refuse the bytes that stand for a version, and skip the mark of a selector's own (see `values`).
 """
 
 from __future__ import annotations
 
 from dataclasses import replace
-from itertools import count
 from typing import TYPE_CHECKING, Final
 
-from scheduler.devices.cel import functions, patterns, strings
-from scheduler.devices.cel.errors import CompileError
-from scheduler.devices.cel.syntax import Node, bind, call, constant, method
-from scheduler.devices.cel.values import CIDR, IP, OPAQUE, QUANTITY
+from scheduler.devices.cel import functions, loops, patterns, strings
+from scheduler.devices.cel.cost import Bounds
+from scheduler.devices.cel.errors import unsupported
+from scheduler.devices.cel.syntax import OPTIONAL, Node, call, choice, constant, let, method
+from scheduler.devices.cel.values import (
+    BYTES_MARK,
+    CIDR,
+    FIRST_OPAQUE_MARK,
+    IP,
+    OPAQUE,
+    QUANTITY,
+    TIME_MARKS,
+    TypeName,
+    pack,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -22,186 +31,293 @@ if TYPE_CHECKING:
 INVOKE: Final = "berth.invoke"
 """The one function that calls into Python. It takes a name from `functions` and a list of arguments."""
 
-_DOMAIN_MAPS: Final = frozenset({"device.attributes", "device.capacity"})
-_LOOKUPS: Final = ("_[_]", "_[?_]", "_?._")
-_TAKE_BYTES: Final = frozenset({"size", "_+_", "_<_", "_<=_", "_>_", "_>=_"})
-_PASS_QUANTITIES: Final = frozenset(
-    {*_LOOKUPS, "_?_:_", "_+_", "or", "orValue", "value", "optional.of", "first", "last", "slice", "reverse", "flatten"}
-)
-_REFUSED_OPERANDS: Final = {"string": ("duration", "timestamp"), "type": (IP, CIDR), "getMilliseconds": ("duration",)}
+ORDERINGS: Final = ("_<_", "_<=_", "_>_", "_>=_")
 _NO_OVERLOAD: Final = call(INVOKE, constant(""), Node("list"))
+_EXAMPLES: Final = {
+    "string": constant(""),
+    "bytes": constant(b""),
+    "int": constant(0),
+    "uint": call("uint", constant(0)),
+    "duration": call("duration", constant("0s")),
+    "timestamp": call("timestamp", constant(0)),
+}
+"""The zero of each type."""
 
 
-def rewrite(root: Node) -> Node:
-    """Return the expression to evaluate. Raises CompileError if there is no equivalent one."""
-    return _Rewriter().visit(root, _DOMAIN_MAPS)
+def rewrite(root: Node, bounds: Bounds | None = None, *, untyped_optionals: bool = True) -> Node:
+    """Return the expression to evaluate. Raises CompileError if there is no equivalent one.
 
-
-def unsupported(what: str) -> CompileError:
-    """Return the error for something that Kubernetes has and Berth lacks."""
-    return CompileError(f"{what} is not supported by Berth (see docs/device-selectors.md)")
+    `untyped_optionals` says that a value may hold an optional although its type does not show it.
+    """
+    has_times = any(node.type in TIME_MARKS for node in root.walk())
+    return _Rewriter(bounds or Bounds(), has_times=has_times, untyped_optionals=untyped_optionals).visit(root)
 
 
 class _Rewriter:
-    """`maps` is always the names of the variables that hold `device.attributes` or `device.capacity`."""
+    """Each handler takes a call whose arguments are rewritten, and have kept their types."""
 
-    def __init__(self) -> None:
-        self._numbers = count()
+    def __init__(self, bounds: Bounds, *, has_times: bool, untyped_optionals: bool) -> None:
+        self._bounds = bounds
+        self._has_times = has_times
+        self._untyped_optionals = untyped_optionals
+        self._handlers: dict[str, Callable[[Node], Node]] = {
+            **dict.fromkeys(("_==_", "_!=_"), self._equality),
+            **dict.fromkeys(("sets.contains", "sets.equivalent", "sets.intersects", "distinct"), self._set_function),
+            **dict.fromkeys(("matches", "find", "findAll"), self._pattern),
+            **dict.fromkeys(("sort", "@sortByAssociatedKeys"), self._sort),
+            **dict.fromkeys(("min", "max"), self._extreme),
+            **dict.fromkeys(("optional.unwrap", "unwrapOpt"), lambda node: loops.unwrapped(node.args[0])),
+            **dict.fromkeys(strings.CONVERSIONS, self._conversion),
+            **dict.fromkeys(ORDERINGS, _ordering),
+            "@in": self._membership,
+            "_+_": self._addition,
+            "_[?_]": lambda node: replace(node, args=(node.args[0], _plain(node.args[1]))),
+            "sum": self._sum,
+            "string": self._string,
+            "bytes": lambda node: self._invoke("@bytes", *node.args),
+            "getMilliseconds": self._unless_duration,
+            "validate": lambda node: call("optional.ofNonZeroValue", self._invoke("@validate", *node.args)),
+            "format.named": lambda node: method("first", self._invoke("@named", *node.args)),
+            "optional.ofNonZeroValue": _unless_zero,
+            "size": _size,
+            "type": _type,
+        }
 
-    def visit(self, node: Node, maps: frozenset[str]) -> Node:
-        if node.kind == "variable":
-            if _is_map(node, maps):
-                raise unsupported("using device.attributes or device.capacity as a whole")
-            return replace(node, name=node.name.lstrip("."))
-        if node.kind == "loop":
-            return self._loop(node, maps)
-        if lookup := self._domain(node, maps):
-            return lookup
-        whole = {"size": 0, "@in": 1}.get(node.name) if node.kind == "call" else None
-        args = tuple([self._operand(arg, maps, whole=at == whole) for at, arg in enumerate(node.args)])
-        if node.kind in ("list", "map"):
-            _keep_quantities_typed(node)
-        # `node` keeps the types of the original arguments.
-        return self._call(node, args) if node.kind == "call" else replace(node, args=args)
+    def visit(self, node: Node) -> Node:
+        if node.kind == "variable" and node.name.lstrip(".") in (IP, CIDR):
+            return replace(constant(bytes(pack(TypeName(node.name.lstrip("."))))), type=node.type)
+        if node.kind == "constant" and node.name == "bytes":
+            return replace(constant(BYTES_MARK + node.content), type=node.type)
+        if node.calls("string") and node.args[0].calls("timestamp"):
+            return replace(self._timestamp_text(node.args[0]), type=node.type)
+        if not node.args and node.kind != "call":
+            return node
+        result = node = replace(node, args=tuple([self.visit(arg) for arg in node.args]))
+        if loops.builds_map(node):
+            result = loops.built_map(node, self._bounds.entries[node.id])
+        elif node.kind == "call" and node.name in self._handlers:
+            result = self._handlers[node.name](node)
+        elif node.kind == "call" and (signature := "." * node.member + node.name) in functions.NAMES:
+            result = self._invoke(signature, *node.args)
+        return result if result is node else replace(result, type=node.type)
 
-    def _operand(self, node: Node, maps: frozenset[str], *, whole: bool) -> Node:
-        return Node("variable", node.name.lstrip(".")) if whole and _is_map(node, maps) else self.visit(node, maps)
+    def _invoke(self, name: str, *args: Node) -> Node:
+        """Return a call into Python with arguments of any type."""
+        # The library corrupts its memory when it converts an optional.
+        if any(OPTIONAL in arg.type for arg in args):
+            raise unsupported(f"{name.lstrip('.@').strip('_')} with an optional in an operand")
+        if self._untyped_optionals and any(arg.kind != "constant" for arg in args):
+            raise unsupported(f"{name.lstrip('.@').strip('_')} in an expression that mixes optionals with other types")
+        return _invoke(name, *(map(_with_exact_times, args) if self._has_times else args))
 
-    def _loop(self, node: Node, maps: frozenset[str]) -> Node:
-        over, initial, condition, step, result = node.args
-        after = maps - {node.name}
-        inside = after.difference(node.variables)
-        if node.is_binding and _is_map(initial, maps):
-            after |= {node.name}
-        args = (
-            self._operand(over, maps, whole=True),
-            self._operand(initial, maps, whole=True),
-            self.visit(condition, inside),
-            self.visit(step, inside),
-            self.visit(result, after),
-        )
-        return replace(node, args=args)
+    def _is_packed(self, node: Node, *types: str) -> bool:
+        """Whether an operand may hold a quantity or a selector's bytes, and has one of the types or dyn in its type."""
+        return node.id in self._bounds.packed and any(each in arg.type for arg in node.args for each in (*types, "dyn"))
 
-    def _domain(self, node: Node, maps: frozenset[str]) -> Node | None:
-        """Return the replacement of a lookup of a domain, or None if the node is something else."""
-        if not (node.kind in ("select", "has") or (node.kind == "call" and node.name in _LOOKUPS)):
-            return None
-        operand = node.args[0]
-        optional = operand.kind == "call" and operand.name == "optional.of"
-        if optional:
-            operand = operand.args[0]
-        if not _is_map(operand, maps):
-            return None
-        key = self.visit(node.args[1], maps) if node.kind == "call" else constant(node.name)
-        if node.args[-1].type == "dyn":
-            key = self._let(key, _plain)
-        domains = self._operand(operand, maps, whole=True)
-        optional = optional or node.name in _LOOKUPS[1:]
-        return self._let(key, lambda domain: _lookup(domains, domain, has=node.kind == "has", optional=optional))
+    def _equality(self, node: Node) -> Node:
+        packed = self._is_packed(node, QUANTITY)
 
-    def _call(self, node: Node, args: tuple[Node, ...]) -> Node:
-        name, types = node.name, [arg.type for arg in node.args]
-        if (signature := "." + name if node.member else name) in functions.NAMES:
-            result = _invoke(signature, *args)
-            return call("double", result) if (name, node.type) == ("sum", "double") else result  # of an empty list
-        if name in ("_==_", "_!=_", "@in") and types[0] == QUANTITY and QUANTITY in types[1]:
-            return _invoke("@" + name, *args)
-        _keep_quantities_typed(node)
-        if name in ("matches", "find", "findAll"):
-            return self._pattern(name, args)
-        if name in _REFUSED_OPERANDS and types[0] in _REFUSED_OPERANDS[name]:
-            raise unsupported(f"{name}() of a {types[0]}")
-        if name == "string" and types[0] in ("dyn", "double", IP, CIDR):
-            return _invoke("@string", *args)
-        if name in strings.CONVERSIONS and types[0] in ("string", "dyn"):
-            return call(name, self._let(args[0], lambda value: _convertible(value, name)))
-        return self._guarded(replace(node, args=args), types)
+        def compare(left: Node, right: Node) -> Node:
+            if left.type.startswith(OPTIONAL) and right.type.startswith(OPTIONAL):
+                both = call("_&&_", method("hasValue", left), method("hasValue", right))
+                return choice(both, compare(_value(left), _value(right)), call(node.name, left, right))
+            if packed:
+                return self._invoke("@" + node.name, left, right)
+            if node.name == "_==_" and left.type in {"dyn", *OPAQUE} and right.type not in {"null", *OPAQUE}:
+                other = call("_&&_", call("!_", _has_type(right, "bytes")), call("_!=_", right, constant(None)))
+                return choice(call("_&&_", _is_opaque(left), other), _NO_OVERLOAD, call("_==_", left, right))
+            return call(node.name, left, right)
 
-    def _guarded(self, node: Node, types: list[str]) -> Node:
-        """Return the call of a built-in function, made to fail where Kubernetes has no overload for a version."""
-        name, args = node.name, node.args
-        if name == "_==_" and types[0] in {"dyn", *OPAQUE} and types[1] not in {"null", *OPAQUE}:
-            return self._let(args[0], lambda left: self._let(args[1], lambda right: _equals(left, right)))
-        if name == "_==_" and all(type_.startswith("optional") for type_ in types):
-            return self._let(args[0], lambda left: self._let(args[1], lambda right: _optionals_equal(left, right)))
-        if name == "_[?_]" and types[1] == "dyn":
-            return call(name, args[0], self._let(args[1], _plain))
-        if name in _TAKE_BYTES and set(types) == {"dyn"}:
-            return replace(node, args=(self._let(args[0], _plain), *args[1:]))
-        if name in ("sort", "@sortByAssociatedKeys") and types[-1] in ("dyn", "list(dyn)"):
-            return replace(node, args=(*args[:-1], _invoke("@comparable", args[-1])))
-        if name == "@in" and args[1].kind == "list" and all(item.kind == "constant" for item in args[1].args):
+        first, second = node.args
+        if first.type in ("dyn", *OPAQUE) or first.type.startswith(OPTIONAL):
+            return let(first, lambda left: let(second, lambda right: compare(left, right)))
+        return compare(first, second)
+
+    def _membership(self, node: Node) -> Node:
+        item, items = node.args
+        if items.kind == "list" and all(each.kind == "constant" and each.name != "bytes" for each in items.args):
             # cel-go makes such a list a hash set, which fails for a version, and skips the test if it is empty.
-            item = self._let(args[0], _plain) if types[0] == "dyn" else args[0]
-            return call(name, item, args[1]) if args[1].args else constant(False)
+            return call("@in", _plain(item), items) if items.args else constant(False)
+        if not items.type.startswith("map") and self._is_packed(node, QUANTITY):
+            return self._invoke("@in", items, item)
         return node
 
-    def _pattern(self, name: str, args: tuple[Node, ...]) -> Node:
+    def _set_function(self, node: Node) -> Node:
+        if not self._is_packed(node, QUANTITY):
+            return node
+        if node.name != "distinct":
+            return self._invoke("@" + node.name, *node.args)
+        return let(
+            node.args[0], lambda items: loops.mapped(self._invoke("@distinct", items), lambda at: _at(items, at))
+        )
+
+    def _addition(self, node: Node) -> Node:
+        if any(arg.type not in ("dyn", "bytes") for arg in node.args):
+            return node
+
+        def add(left: Node, right: Node) -> Node:
+            both = call("_&&_", _has_type(left, "bytes"), _has_type(right, "bytes"))
+            return choice(both, _invoke("@_+_", left, right), call("_+_", left, right))
+
+        return let(node.args[0], lambda left: let(node.args[1], lambda right: add(left, right)))
+
+    def _sort(self, node: Node) -> Node:
+        def checked(keys: Node) -> Node:
+            return choice(self._invoke("@comparable", keys), keys, _NO_OVERLOAD)
+
+        keys = node.args[-1]
+        return replace(node, args=(*node.args[:-1], let(keys, checked))) if keys.type in ("dyn", "list(dyn)") else node
+
+    def _extreme(self, node: Node) -> Node:
+        return let(node.args[0], lambda items: _at(items, self._invoke("@" + node.name, items)))
+
+    def _sum(self, node: Node) -> Node:
+        def added(items: Node, type_: str) -> Node:
+            return loops.fold(items, _EXAMPLES[type_], lambda total, item: call("_+_", total, item))
+
+        def by_first_item(items: Node) -> Node:
+            result = self._invoke("@sum", items)
+            for type_ in ("uint", "duration"):
+                first = method("orValue", method("first", items), constant(0))
+                result = choice(_has_type(first, type_), added(items, type_), result)
+            return result
+
+        if node.type in ("uint", "duration"):
+            return added(node.args[0], node.type)
+        if node.type == "dyn":
+            return let(node.args[0], by_first_item)
+        return call(node.type, self._invoke("@sum", *node.args))  # The conversion is for an empty list.
+
+    def _string(self, node: Node) -> Node:
+        (value,) = node.args
+        return node if value.type in ("string", "int", "uint", "bool") else self._invoke("@string", value)
+
+    def _timestamp_text(self, conversion: Node) -> Node:
+        """Return `string(timestamp(x))`, which has the UTC offset of x."""
+
+        def text(source: Node) -> Node:
+            instant = replace(self._conversion(replace(conversion, args=(source,))), type="timestamp")
+            return self._invoke("@timestampText", instant, source)
+
+        return let(self.visit(conversion.args[0]), text)
+
+    def _conversion(self, node: Node) -> Node:
+        name, (argument,) = node.name, node.args
+
+        def checked(value: Node) -> Node:
+            result = choice(_has_type(value, "string"), _invoke("@convertible", value, constant(name)), value)
+            if name == "timestamp":
+                return choice(_has_type(value, "int"), _invoke("@noteOffset", value), result)
+            return result
+
+        if name == "int" and self._has_times and argument.type in ("duration", "dyn"):
+            return self._unless_duration(node, lambda value: call(name, checked(value)))
+        if argument.type in ("string", "dyn") or (name, argument.type) == ("timestamp", "int"):
+            return call(name, let(argument, checked))
+        return node
+
+    def _unless_duration(self, node: Node, otherwise: Callable[[Node], Node] | None = None) -> Node:
+        """Return the call, made in Python if its one operand is a duration."""
+
+        def dispatch(value: Node) -> Node:
+            built_in = otherwise(value) if otherwise else replace(node, args=(value,))
+            return choice(_has_type(value, "duration"), _invoke("@" + node.name, _marked(value, "duration")), built_in)
+
+        return let(node.args[0], dispatch) if len(node.args) == 1 else node
+
+    def _pattern(self, node: Node) -> Node:
+        name, args = node.name, node.args
+
         def search(pair: Node) -> Node:
-            text, pattern = (call("_[_]", pair, constant(at)) for at in (0, 1))
+            text, pattern = (_at(pair, constant(at)) for at in (0, 1))
             if name == "matches":
                 return method(name, text, pattern)
             return call("regex.replace", text, pattern, constant(patterns.MARKED_MATCH))
 
-        found = self._let(_invoke("@beforeMatch" if name == "matches" else "@beforeFind", *args[:2]), search)
-        return found if name == "matches" else _invoke("@" + name, found, *args[2:])
-
-    def _let(self, value: Node, use: Callable[[Node], Node]) -> Node:
-        """Return `use(value)` with the value evaluated only once."""
-        if value.kind in ("constant", "variable"):
-            return use(value)
-        variable = Node("variable", f"@value{next(self._numbers)}")
-        return bind(variable, value, use(variable))
+        found = let(self._invoke("@beforeMatch" if name == "matches" else "@beforeFind", *args[:2]), search)
+        return found if name == "matches" else self._invoke("@" + name, found, *args[2:])
 
 
-def _is_map(node: Node, maps: frozenset[str]) -> bool:
-    return node.kind == "variable" and node.name.lstrip(".") in maps
+def _ordering(node: Node) -> Node:
+    return (
+        replace(node, args=tuple(map(_plain, node.args))) if {a.type for a in node.args} <= {"dyn", "bytes"} else node
+    )
 
 
-def _lookup(domains: Node, domain: Node, *, has: bool, optional: bool) -> Node:
-    found = call("_[?_]", domains, domain)
-    names = method("orValue", found, Node("map"))
-    with_default = constant(True) if has else call("optional.of", names) if optional else names
-    if domains.name in _DOMAIN_MAPS:
-        return with_default
-    # cel-go replaces an empty map that is bound to a variable with an ordinary one, which has no default.
-    ordinary = constant(False) if has else found if optional else call("_[_]", domains, domain)
-    return call("_?_:_", call("_==_", call("size", domains), constant(0)), ordinary, with_default)
+def _size(node: Node) -> Node:
+    def size(value: Node) -> Node:
+        unmarked = call("_-_", call("size", _plain(value)), constant(len(BYTES_MARK)))
+        return choice(_has_type(value, "bytes"), unmarked, call("size", value))
+
+    return let(node.args[0], size) if node.args[0].type in ("dyn", "bytes") else node
 
 
-def _keep_quantities_typed(node: Node) -> None:
-    """Refuse whatever lets the library compare quantities, now or later as `dyn`: it would compare their bytes."""
-    if not any(QUANTITY in arg.type for arg in node.args) or node.name in ("size", "hasValue", *_LOOKUPS):
-        return
-    if node.name == "@in" and node.args[1].type.startswith("map(string"):
-        return
-    if QUANTITY not in node.type or (node.kind == "call" and node.name not in _PASS_QUANTITIES):
-        operands = ", ".join(dict.fromkeys(arg.type for arg in node.args))
-        raise unsupported(f"{node.name or 'a ' + node.kind} with ({operands})")
+def _type(node: Node) -> Node:
+    (argument,) = node.args
+    if argument.type == "type":
+        return call("type", call("type", argument))  # The argument may be a packed `TypeName`.
+    if argument.type in ("dyn", *OPAQUE):
+        return let(argument, lambda value: choice(_is_opaque(value), _invoke("@type", value), call("type", value)))
+    return node
+
+
+def _unless_zero(node: Node) -> Node:
+    def optional(value: Node) -> Node:
+        return choice(call("_==_", value, constant(BYTES_MARK)), call("optional.none"), call(node.name, value))
+
+    return let(node.args[0], optional) if node.args[0].type in ("dyn", "bytes") else node
+
+
+def _with_exact_times(value: Node) -> Node:
+    """Return the value with its durations and timestamps as marked text, as far as its type shows where they are."""
+
+    def by_type(each: Node) -> Node:
+        result = each
+        for type_ in TIME_MARKS:
+            result = choice(_has_type(each, type_), _marked(each, type_), result)
+        return result
+
+    if value.type in TIME_MARKS:
+        return _marked(value, value.type)
+    if value.type == "dyn":
+        return let(value, by_type)
+    if value.kind == "list" and not value.optional:
+        return replace(value, args=tuple(map(_with_exact_times, value.args)))
+    if value.type.startswith("list(") and any(type_ in value.type for type_ in ("dyn", *TIME_MARKS)):
+        return loops.mapped(value, lambda each: _with_exact_times(replace(each, type=value.parameter)))
+    return value
+
+
+def _marked(time: Node, type_: str) -> Node:
+    return call("_+_", constant(TIME_MARKS[type_]), call("bytes", call("string", time)))
 
 
 def _invoke(name: str, *args: Node) -> Node:
+    """Return a call into Python with arguments that cannot hold an optional or a time."""
     return call(INVOKE, constant(name), Node("list", "", args))
 
 
-def _has_type(value: Node, example: str | bytes) -> Node:
+def _at(items: Node, position: Node) -> Node:
+    return call("_[_]", items, position)
+
+
+def _value(optional: Node) -> Node:
+    return replace(method("value", optional), type=optional.parameter)
+
+
+def _has_type(value: Node, type_: str) -> Node:
     # A variable of the expression could shadow the name of the type.
-    return call("_==_", call("type", value), call("type", constant(example)))
+    return call("_==_", call("type", value), call("type", _EXAMPLES[type_]))
 
 
-def _plain(value: Node) -> Node:
-    return call("_?_:_", _has_type(value, b""), _NO_OVERLOAD, value)
+def _is_opaque(value: Node) -> Node:
+    return call("_&&_", _has_type(value, "bytes"), call("_>=_", value, constant(FIRST_OPAQUE_MARK)))
 
 
-def _convertible(value: Node, type_: str) -> Node:
-    return call("_?_:_", _has_type(value, ""), _invoke("@convertible", value, constant(type_)), value)
-
-
-def _equals(left: Node, right: Node) -> Node:
-    other_type = call("_&&_", call("!_", _has_type(right, b"")), call("_!=_", right, constant(None)))
-    return call("_?_:_", call("_&&_", _has_type(left, b""), other_type), _NO_OVERLOAD, call("_==_", left, right))
-
-
-def _optionals_equal(left: Node, right: Node) -> Node:
-    both = call("_&&_", method("hasValue", left), method("hasValue", right))
-    return call("_?_:_", both, _equals(method("value", left), method("value", right)), call("_==_", left, right))
+def _plain(operand: Node) -> Node:
+    """Return the operand, made to fail if it has one of Kubernetes' types although the checker did not see that."""
+    return (
+        let(operand, lambda value: choice(_is_opaque(value), _NO_OVERLOAD, value))
+        if operand.type in ("dyn", *OPAQUE)
+        else operand
+    )

@@ -11,11 +11,22 @@ from typing import TYPE_CHECKING, Final, TypeVar
 from cel_expr_python import cel
 
 from scheduler.api import quantity
-from scheduler.devices.cel import cost, environment, functions, patterns, semver, strings, syntax
-from scheduler.devices.cel.errors import CompileError, EvaluationError
+from scheduler.devices.cel import (
+    cost,
+    domains,
+    environment,
+    functions,
+    patterns,
+    semver,
+    source,
+    strings,
+    syntax,
+    times,
+)
+from scheduler.devices.cel.errors import NO_OVERLOAD, CompileError, EvaluationError, unsupported
 from scheduler.devices.cel.reads import names_read
-from scheduler.devices.cel.rewrite import rewrite, unsupported
-from scheduler.devices.cel.values import SEMVER, pack
+from scheduler.devices.cel.rewrite import rewrite
+from scheduler.devices.cel.values import DEVICE, FIELDS, pack, type_of, unpack
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -27,26 +38,15 @@ T = TypeVar("T")
 MAX_LENGTH: Final = 10 * 1024
 """Bytes of an expression (CELSelectorExpressionMaxLength)."""
 
-_IN_PYTHON: Final = strings.CONVERSIONS | {"sort", "@sortByAssociatedKeys", "string"}.union(
-    name.rpartition(".")[2] for name in functions.NAMES
+_IN_PYTHON: Final = strings.CONVERSIONS | {"sort", "@sortByAssociatedKeys"}.union(
+    name.rpartition(".")[2].lstrip("@") for name in functions.NAMES if "sets" not in name and name != "@distinct"
 )
-_UNSUPPORTED: Final = {
-    **{name: f"{name}()" for name in ("url", "isURL", "format", "bytes", "unwrap", "unwrapOpt")},
-    "exists_one": "exists_one() with two variables, another name for existsOne(),",
-    "validate": "the format library",
-    "named": "the format library",
-    "cel.@mapInsert": "transformMap() or transformMapEntry()",
-}
+# Kubernetes declares these, but gives a selector no value to call them on.
+_AUTHORIZER: Final = frozenset(
+    {"path", "group", "serviceAccount", "resource", "subresource", "namespace", "name", "check"}
+    | {"allowed", "reason", "errored", "error", "fieldSelector", "labelSelector"}
+)
 
-# Comments and string literals match too, so that nothing in them is replaced.
-_FIELD: Final = r"driver|attributes|capacity|allowMultipleAllocations"
-_FIELD_TEST: Final = re.compile(
-    r"//[^\n]*"
-    r"""|\b[rR](?P<raw>"{3}|'{3}|["']).*?(?:(?P=raw)|\Z)"""
-    r"""|(?P<quote>"{3}|'{3}|["'])(?:\\.?|[^\\])*?(?:(?P=quote)|\Z)"""
-    rf"|(?<![\w.])(?:(?P<has>has\s*\(\s*device\s*\.\s*(?:{_FIELD})\s*\))|device\s*\.\s*\?\s*(?P<field>{_FIELD})\b)",
-    re.DOTALL,
-)
 _STATUS: Final = re.compile(r"\A[A-Z_]+: | \[[A-Z_]+\]\Z")
 _MISSING_KEY: Final = re.compile(r"""Key not found in map : (["']?)(.*)\1""", re.DOTALL)
 _HINT: Final = (
@@ -68,14 +68,15 @@ class Selector:
     def matches(self, driver: str, device: Device) -> bool:
         """Whether the device satisfies the expression. Raises EvaluationError."""
         try:
-            variables = {
-                "device.driver": _bounded(driver),
-                "device.allowMultipleAllocations": device.allow_multiple_allocations,
-                "device.attributes": self._by_domain("attribute", driver, device.attributes, _attribute),
-                "device.capacity": self._by_domain("capacity", driver, device.capacity, _capacity),
+            fields = {
+                "driver": _bounded(driver),
+                "allowMultipleAllocations": device.allow_multiple_allocations,
+                "attributes": self._by_domain("attribute", driver, device.attributes, _attribute),
+                "capacity": self._by_domain("capacity", driver, device.capacity, _capacity),
             }
+            times.parsed.offsets.clear()
             patterns.meter.spent = 0
-            result = self._program.eval(data=variables)
+            result = self._program.eval(data={"device": fields})
         except (RuntimeError, ValueError, LookupError) as error:
             raise EvaluationError(_as_in_go(str(error))) from None
         if patterns.meter.spent > cost.LIMIT:  # `||` and `&&` can absorb the error
@@ -85,7 +86,7 @@ class Selector:
             return bool(result.value())
         if type_ == cel.Type.ERROR:
             raise EvaluationError(_as_in_go(result.value()))
-        name = SEMVER if type_ == cel.Type.BYTES else type_.name().lower()
+        name = type_of(unpack(result.value())) if type_ == cel.Type.BYTES else type_.name().lower()
         raise EvaluationError(f"CEL result of type {name} could not be converted to bool")
 
     def _by_domain(
@@ -110,16 +111,19 @@ def compile_selector(expression: str) -> Selector:
         raise CompileError(f"the expression is longer than {MAX_LENGTH} bytes")
     if re.search("[\ud800-\udfff]", expression):
         raise CompileError("the expression is not valid Unicode")
-    source = _FIELD_TEST.sub(_without_field_test, expression)
+    text = source.respell(expression)
     try:
-        parsed = syntax.decode(environment.checker().compile(source, disable_check=True).serialize())
+        parsed = syntax.decode(environment.checker().compile(text, disable_check=True).serialize())
         for node in parsed.walk():
             _require_support(node)
-        cost.check(parsed, _IN_PYTHON)
-        checked = syntax.decode(environment.checker().compile(source).serialize())
+        bounds = cost.check(source.without_accessors(parsed), _IN_PYTHON)
+        checked = syntax.decode(environment.checker().compile(text).serialize())
         if checked.type not in ("bool", "dyn"):
             raise CompileError(f"must evaluate to bool or the unknown type, not {checked.type}")
-        program = environment.runtime().deserialize(syntax.encode(rewrite(checked)))
+        untyped_optionals = any(node.hides(syntax.OPTIONAL) for node in checked.walk())
+        checked = domains.with_plain_fields(source.without_accessors(checked))
+        rewritten = rewrite(domains.with_defaults(checked), bounds, untyped_optionals=untyped_optionals)
+        program = environment.runtime().deserialize(syntax.encode(rewritten))
     except CompileError:
         raise
     except (RuntimeError, ValueError, LookupError) as error:
@@ -127,22 +131,11 @@ def compile_selector(expression: str) -> Selector:
     return Selector(program, names_read(checked))
 
 
-def _without_field_test(match: re.Match[str]) -> str:
-    """Replace `has(device.x)` and `device.?x`, which cannot be checked without `device`. Its fields are always set."""
-    if match["has"]:
-        return " true".ljust(len(match[0]))
-    return f"optional.of(device.{match['field']})" if match["field"] else match[0]
-
-
 def _require_support(node: syntax.Node) -> None:
-    if node.kind == "call" and node.name in _UNSUPPORTED:
-        raise unsupported(_UNSUPPORTED[node.name])
-    if node.kind in ("constant", "variable") and node.name == "bytes":
-        raise unsupported("the bytes type")
+    if node.calls(*_AUTHORIZER) and node.member:
+        raise unsupported(f"the authorizer's {node.name}()")
     if node.kind == "map" and node.name:
         raise unsupported(f"the message {node.name}")
-    if node.kind == "loop" and "device" in (node.name, *node.variables):
-        raise unsupported("another variable named device")
     if isinstance(text := node.literal, str) and "\0" in text:
         raise unsupported("a NUL character in a string")
 
@@ -150,11 +143,11 @@ def _require_support(node: syntax.Node) -> None:
 def _compile_error(message: str) -> CompileError:
     if "recursion" in message or message.startswith("Cannot parse serialized"):
         return CompileError("the expression is nested too deeply: Berth supports about 30 levels")
-    if "undeclared reference to 'device'" in message:
-        fields = ", ".join(f"device.{field}" for field in _FIELD.split("|"))
-        return CompileError(f"compilation failed: device can be used only as {fields}")
     # The library lists up to a hundred errors, each with its line of source.
-    first = message.split("\nERROR: ")[0]
+    first = source.as_written(message.split("\nERROR: ")[0]).replace(
+        f"expression of type '{DEVICE}' cannot be the operand of a select operation",
+        f"undefined field: a device has only {', '.join(FIELDS)}",
+    )
     return CompileError(f"compilation failed: {first if len(first) < 1000 else first.splitlines()[0]}")
 
 
@@ -163,7 +156,7 @@ def _as_in_go(message: str) -> str:
     if missing := _MISSING_KEY.fullmatch(message):
         return f"no such key: {missing[2]}. {_HINT}"
     if message.startswith("No matching overloads found"):
-        return functions.NO_OVERLOAD
+        return NO_OVERLOAD
     if message == "double out of int64 range":
         return "integer overflow"
     if message == "Iteration budget exceeded":

@@ -11,6 +11,9 @@ from decimal import Decimal
 from string import ascii_lowercase, ascii_uppercase
 from typing import Final
 
+from scheduler.config.duration import Duration
+from scheduler.devices.cel import times
+
 SPACE: Final = "\t\n\v\f\r \x85\xa0\u1680\u2028\u2029\u202f\u205f\u3000" + "".join(map(chr, range(0x2000, 0x200B)))
 """The characters that Go's strings.TrimSpace removes."""
 
@@ -24,17 +27,23 @@ _CONVERTIBLE: Final = {
     "int": re.compile(r"[+-]?[0-9]+"),
     "uint": re.compile(r"[0-9]+"),
     "double": re.compile(rf"(?ai)[+-]?(?:(?P<finite>{_DECIMAL}(?:e[+-]?[0-9]+)?)|inf|infinity)|nan"),
-    "duration": re.compile(rf"[+-]?(?:0|(?:{_DECIMAL}(?:ns|us|ms|s|m|h))+)"),
     "timestamp": re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:[0-5]\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)", re.ASCII),
 }
-CONVERSIONS: Final = frozenset(_CONVERTIBLE)
+CONVERSIONS: Final = frozenset({*_CONVERTIBLE, "duration"})
 
 
 def convertible(text: str, type_: str) -> str:
-    """Return `text` if Go converts it to the type. The library accepts more, such as spaces around a number."""
+    """Return the text to convert, if Go converts `text` to the type.
+
+    The library accepts more, such as spaces around a number.
+    """
+    if type_ == "duration":
+        return f"{Duration.parse(text).nanoseconds}ns"
     match = _CONVERTIBLE[type_].fullmatch(text)
     if match is None or (match.lastgroup == "finite" and math.isinf(float(text))):
         raise ValueError(f"type conversion error from 'string' to '{type_}'")
+    if type_ == "timestamp":
+        times.note_offset(text)
     return text.lower() if type_ == "bool" else text
 
 
@@ -97,6 +106,19 @@ def join(parts: list[object], separator: str = "") -> str:
 def quote(text: str) -> str:
     """Return the text as a string literal."""
     return f'"{text.translate(_ESCAPES)}"'
+
+
+def go_quote(text: str) -> str:
+    """Return the text as Go's `%q` writes it. A surrogate stands for a byte that is not UTF-8."""
+    quoted = quote(text)
+    return quoted if quoted.isprintable() else "".join(each if each.isprintable() else _escape(each) for each in quoted)
+
+
+def _escape(character: str) -> str:
+    code = ord(character)
+    if code < 0x80 or 0xDC80 <= code <= 0xDCFF:
+        return f"\\x{code & 0xFF:02x}"
+    return f"\\u{code:04x}" if code <= 0xFFFF else f"\\U{code:08x}"
 
 
 def _position(index: int, last: int) -> int:

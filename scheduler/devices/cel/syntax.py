@@ -6,17 +6,25 @@ Source of the field numbers: cel.dev/expr, syntax.proto and checked.proto.
 from __future__ import annotations
 
 from collections import defaultdict
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from itertools import count
 from typing import TYPE_CHECKING, Any, Final, Literal
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Callable, Iterator
+
+OPTIONAL: Final = "optional_type"
+LOOKUPS: Final = ("_[_]", "_[?_]", "_?._")
 
 _PARSED: Final = b"type.googleapis.com/cel.expr.ParsedExpr"
 _CONSTANTS: Final = {1: "null", 2: "bool", 3: "int", 4: "uint", 5: "double", 6: "string", 7: "bytes"}
 _PRIMITIVES: Final = {1: "bool", 2: "int", 3: "uint", 4: "double", 5: "string", 6: "bytes"}
 _LOOP_PARTS: Final = (2, 4, 5, 6, 7)
+# These return one of several operands, or all of them together.
+_JOINS: Final = ("_?_:_", "_+_", "or", "orValue", "dyn", "cel.@mapInsert")
+_MAKE_OPTIONALS: Final = ("_[?_]", "_?._", "first", "last", "validate")
+_UNWRAPS: Final = ("value", "orValue", "optional.unwrap", "unwrapOpt")
+_numbers: Final = count()
 
 
 @dataclass(slots=True, frozen=True)
@@ -46,6 +54,18 @@ class Node:
     """A loop's one or two iteration variables."""
     type: str = "dyn"
     """The type that the checker found, such as `list(string)`."""
+    id: int = field(default=0, compare=False)
+    """The parser's number for it, which the checker keeps."""
+
+    @property
+    def parameter(self) -> str:
+        """The type of the elements of a list, or of the value of an optional."""
+        return self.type.partition("(")[2][:-1] or "dyn"
+
+    @property
+    def content(self) -> bytes:
+        """The value of a bytes constant."""
+        return b"".join(_fields(self.encoded)[7])
 
     @property
     def literal(self) -> str | int | None:
@@ -61,6 +81,22 @@ class Node:
     def is_binding(self) -> bool:
         """Whether this is a loop that only gives its initial value a name, as `cel.bind` does."""
         return self.kind == "loop" and self.variables == ("#unused",)
+
+    def calls(self, *functions: str) -> bool:
+        """Whether this is a call of one of the functions."""
+        return self.kind == "call" and self.name in functions
+
+    def hides(self, type_: str) -> bool:
+        """Whether the value may contain an operand's value of the type, although its own type does not show that."""
+        joins = self.kind in ("list", "map") or self.calls(*_JOINS)
+        if type_ == OPTIONAL and self.calls(*_MAKE_OPTIONALS) and not self.type.startswith(OPTIONAL):
+            return True
+        if not (joins or (self.kind in ("call", "select") and "dyn" in self.type)):
+            return False
+        unwrapped = [0] if self.calls(*_UNWRAPS) else [2 * at + 1 if self.kind == "map" else at for at in self.optional]
+        skipped = set(unwrapped) if type_ == OPTIONAL else ()
+        shown = self.type.count(type_)
+        return any(arg.type.count(type_) - (at in skipped) > shown for at, arg in enumerate(self.args))
 
     def walk(self) -> Iterator[Node]:
         """Yield this node and all below it."""
@@ -90,6 +126,24 @@ def constant(value: str | bytes | int | None) -> Node:
     return Node("constant", _CONSTANTS[number], encoded=_field(number, 0 if value is None else value))
 
 
+def choice(condition: Node, then: Node, otherwise: Node) -> Node:
+    """Return `condition ? then : otherwise`."""
+    return call("_?_:_", condition, then, otherwise)
+
+
+def fresh(type_: str = "dyn") -> Node:
+    """Return a variable that no other has the name of."""
+    return Node("variable", f"@value{next(_numbers)}", type=type_)
+
+
+def let(value: Node, use: Callable[[Node], Node]) -> Node:
+    """Return `use(value)` with the value evaluated only once."""
+    if value.kind in ("constant", "variable"):
+        return use(value)
+    variable = fresh(value.type)
+    return bind(variable, value, use(variable))
+
+
 def bind(variable: Node, value: Node, result: Node) -> Node:
     """Return `cel.bind(variable, value, result)`."""
     return Node("loop", variable.name, (Node("list"), value, constant(False), variable, result), variables=("#unused",))
@@ -113,7 +167,8 @@ def encode(root: Node) -> bytes:
 
 def _node(encoded: bytes, types: dict[int, str]) -> Node:
     fields = _fields(encoded)
-    type_ = types.get(fields.pop(2, [0])[0], "dyn")
+    id_ = fields.pop(2, [0])[0]
+    type_ = types.get(id_, "dyn")
     ((number, (content,)),) = fields.items()
     body = _fields(content)
 
@@ -128,7 +183,7 @@ def _node(encoded: bytes, types: dict[int, str]) -> Node:
         case 5:
             return Node("has" if any(body[3]) else "select", _text(body, 2), children(body[1]), type=type_)
         case 6:
-            return Node("call", _text(body, 2), children(body[1] + body[3]), member=bool(body[1]), type=type_)
+            return Node("call", _text(body, 2), children(body[1] + body[3]), member=bool(body[1]), type=type_, id=id_)
         case 7:
             return Node("list", "", children(body[1]), optional=tuple(_packed(b"".join(body[2]))), type=type_)
         case 8:
@@ -138,7 +193,7 @@ def _node(encoded: bytes, types: dict[int, str]) -> Node:
             return Node("map", _text(body, 1), children(parts), optional=optional, type=type_)
     variables = tuple(name.decode() for name in body[1] + body[8])
     parts = [body[part][0] for part in _LOOP_PARTS]
-    return Node("loop", _text(body, 3), children(parts), variables=variables, type=type_)
+    return Node("loop", _text(body, 3), children(parts), variables=variables, type=type_, id=id_)
 
 
 def _type(encoded: bytes) -> str:

@@ -79,31 +79,29 @@ EXPRESSIONS = [
 ]
 
 UNSUPPORTED = {
-    'url("https://example.com").getHost() == ""': "url()",
-    'isURL("x")': "isURL()",
-    '"%d".format([1]) == "1"': "format()",
-    'format.dns1123Label().validate("a").hasValue()': "the format library",
-    'b"a".size() == 1': "the bytes type",
-    "type($A.version) == bytes": "the bytes type",
-    'bytes("a").size() == 1': "bytes()",
-    "optional.unwrap([optional.of(1)]) == [1]": "unwrap()",
-    "[1].transformMap(i, v, v).size() == 1": "transformMap()",
-    "[1].exists_one(i, v, v == 1)": "exists_one() with two variables",
     '"\\x00" == ""': "a NUL character",
-    "[1].all(device, device == 1)": "another variable named device",
     "google.protobuf.Int64Value{value: 1} == 1": "the message google.protobuf.Int64Value",
-    '[device.attributes][0]["none"].size() == 0': "using device.attributes",
-    'string(duration("1s")) == "1s"': "string() of a duration",
-    'duration("1s").getMilliseconds() == 1000': "getMilliseconds() of a duration",
-    'type(ip("::1")) == type(cidr("::/0"))': "type() of a net.IP",
-    '[quantity("1k")] == [quantity("1000")]': "_==_ with (list(kubernetes.Quantity))",
-    '[quantity("1k"), quantity("1000")].distinct().size() == 1': "distinct with",
-    'sets.contains([quantity("1k")], [quantity("1000")])': "sets.contains with",
-    'dyn(quantity("1k")) == dyn(quantity("1000"))': "dyn with",
-    "$A.?missing.orValue($C.memory) == $A.index": "orValue with",
-    "$C.memory == $A.index": "_==_ with (kubernetes.Quantity, dyn)",
+    'dyn(1).path("/").check("get").allowed()': "the authorizer's allowed()",
+    '[device.attributes][0]["none"].size() == 0': "putting device.attributes",
+    '(true ? device.capacity : {})["none"].size() == 0': "putting device.attributes",
+    'optional.of(device).attributes["none"].hasValue()': "putting device.attributes",
+    "dyn(device).size() == 4": "mixing device",
+    "[optional.of(1)].indexOf(optional.none()) == 0": "indexOf with an optional",
+    "{1: optional.of(1)}.includes(1)": "includes with an optional",
+    "[$C.?memory] == [$C.?share]": "== with an optional",
+    "dyn({1: optional.of(1)}).includes(1)": "includes in an expression that mixes optionals",
+    '$A.model.format([1, {1: $A.?model}]) == ""': "format in an expression that mixes optionals",
 }
 """Expressions that Kubernetes compiles, each with the start of Berth's reason for refusing it."""
+
+UNSUPPORTED_VALUES = {
+    'string(b"\\x00") != ""': "a NUL character or invalid UTF-8",
+    'url("/?a=%ff").getQuery().size() == 1': "a NUL character or invalid UTF-8",
+    '"%.101f".format([1.0]) != ""': "a precision above 100",
+    '"%s".format([{1: duration("1ns")}]) != ""': "passing a map or an untyped list of durations",
+    'string([timestamp(0), timestamp("2020-01-01T00:00:00+01:00")][1]) != ""': "printing a timestamp",
+}
+"""Expressions that are true in Kubernetes, each with the start of the error that Berth evaluates it to."""
 
 # The errors that Berth words exactly as Go does. Of the others, only the failure itself is compared.
 _SAME_WORDS = re.compile(

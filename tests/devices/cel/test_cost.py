@@ -25,6 +25,16 @@ EXPENSIVE = {
     "search in a loop": "cel.bind(v, lists.range(9000), v.all(x, x in v))",
     "python in a loop": 'lists.range(9000).all(x, quantity("1").add(x).add(x).isInteger())',
     "quantities in a loop": "cel.bind(q, $C.memory, lists.range(9000).all(x, q == q && q == q && q == q))",
+    "growing bytes": nested("bytes($A.model)", "+".join("v" * 8), 10, "v.size() > 0"),
+    "growing format": nested("$A.model", '"%s%x".format([[v], v])', 8, "v.size() > 0"),
+    "growing path": nested("$A.model", 'url("/" + v).getEscapedPath()', 12, "v.size() > 0"),
+    "growing message": nested("$A.model", "format.uri().validate(v).value()[0]", 8, "v.size() > 0"),
+    "growing map": nested("{1: 1}", "[1, 2, 3, 4].transformMapEntry(i, x, v)", 8, "v.size() > 0"),
+    "large map": "lists.range(9000).transformMap(i, x, x).size() > 0",
+    "maps in a loop": "lists.range(9000).all(x, $A.transformMap(name, value, x).size() > 0)",
+    "URLs in a loop": "lists.range(9000).all(x, isURL($A.model))",
+    "device under another name": "[device].all(d, lists.range(9000).all(x, d.capacity == d.capacity))",
+    "distinct quantities": "lists.range(900).map(x, $C.memory).distinct().size() > 0",
 }
 
 
@@ -32,6 +42,10 @@ EXPENSIVE = {
 def test_an_expensive_expression_is_refused_before_it_runs(expression):
     with pytest.raises(CompileError, match="too expensive"):
         evaluate(expression)
+
+
+def test_a_map_of_500_entries_can_be_built():
+    assert evaluate("lists.range(500).transformMap(i, x, x).size() == 500")
 
 
 def test_loops_over_everything_work_on_the_largest_device():

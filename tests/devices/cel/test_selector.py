@@ -35,6 +35,12 @@ def test_what_is_unsupported_is_refused_by_name(expression, reason):
         evaluate(expression)
 
 
+@pytest.mark.parametrize(("expression", "reason"), corpus.UNSUPPORTED_VALUES.items())
+def test_a_value_that_cannot_be_exact_is_an_error(expression, reason):
+    with pytest.raises(EvaluationError, match=f"^{re.escape(reason)}.* is not supported by Berth"):
+        evaluate(expression)
+
+
 def test_a_missing_key_comes_with_advice():
     with pytest.raises(EvaluationError) as raised:
         evaluate("$A.size")
@@ -50,7 +56,7 @@ def test_a_missing_key_comes_with_advice():
         ("", "compilation failed"),
         ("nothing(1)", "undeclared reference to 'nothing'"),
         ("device.driver", "must evaluate to bool or the unknown type, not string"),
-        ("cel.bind(d, device, true)", "device can be used only as device.driver"),
+        ("cel.bind(d, device, d.name == 1)", "a device has only driver, attributes, capacity"),
         ('"' + "é" * 5120 + '"', "longer than 10240 bytes"),
         ('"\ud800" == ""', "not valid Unicode"),
         ("(" * 5000 + "true" + ")" * 5000, "nested too deeply"),

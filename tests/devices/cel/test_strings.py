@@ -16,5 +16,5 @@ def test_a_double_is_written_as_in_go(number, text):
     [("1\n", "int"), ("+1", "uint"), ("1e999", "double"), ("inf", "duration"), ("infinite-future", "timestamp")],
 )
 def test_what_only_the_library_would_convert_is_refused(text, type_):
-    with pytest.raises(ValueError, match="type conversion error"):
+    with pytest.raises(ValueError, match=r"type conversion error|invalid duration"):
         strings.convertible(text, type_)
