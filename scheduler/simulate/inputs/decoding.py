@@ -12,6 +12,7 @@ from scheduler.api.stored import decode_stored
 from scheduler.assembly.errors import ManifestError
 from scheduler.simulate.inputs.decode_errors import explained
 from scheduler.simulate.inputs.device_checks import check_device_object
+from scheduler.simulate.inputs.device_versions import to_v1, with_written_paths
 from scheduler.simulate.workloads import workload_of
 
 if TYPE_CHECKING:
@@ -53,20 +54,23 @@ def decode_workload(place: str, value: dict[str, Any]) -> Workload | None:
 
 
 def decode_document(place: str, value: dict[str, Any], type_: type[Model], *, own: bool) -> Model:
-    """Decode an object of a known type and apply the API server's defaults.
+    """Decode an object of a known type, with the API server's conversion and defaults.
 
     `own` permits modifying `value`. Raises ManifestError, which names the field.
     """
     metadata = value.get("metadata")
     name = metadata.get("name") if isinstance(metadata, dict) else None
+    converted = None
     try:
         if name is None or name == "":
             raise DecodeError("missing; an object needs a name", "metadata.name")
-        item = _decoded(type_, value, own=own)
+        converted = to_v1(value)
+        item = _decoded(type_, converted, own=own)
         check_device_object(item)
     except DecodeError as exc:
         named = f"{value['kind']} {name}" if name else value["kind"]
-        raise ManifestError(f"{place}: {named}: {explained(exc, value)}") from exc
+        problem = explained(exc, value) if converted is None else with_written_paths(explained(exc, converted), value)
+        raise ManifestError(f"{place}: {named}: {problem}") from exc
     return item
 
 

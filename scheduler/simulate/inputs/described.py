@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Final
 
 from scheduler.api.objects import Pod
-from scheduler.api.resources import KINDS
 from scheduler.simulate.findings import Finding, FindingKind
 from scheduler.simulate.inputs.decoding import decode_declared, decode_document
+from scheduler.simulate.inputs.device_versions import type_of
 from scheduler.simulate.inputs.field_checks import field_problems
 from scheduler.simulate.inputs.rejections import name_findings
 
@@ -31,7 +31,7 @@ def decode_generated(value: dict[str, Any], kinds: Sequence[Kind[Any]], place: s
     """Decode an object that an operator creates, or return None if nothing reads its kind. Raises ManifestError."""
     owner = value["metadata"]["ownerReferences"][0]
     place = ": ".join(filter(None, (place, f"{owner['kind']} {owner['name']}")))
-    type_ = KINDS.get((value["apiVersion"], value["kind"]))
+    type_ = type_of(value)
     return decode_declared(place, value, kinds) if type_ is None else decode_document(place, value, type_, own=False)
 
 

@@ -8,13 +8,14 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 from scheduler.api.meta import Model
 from scheduler.api.names import generated_name
 from scheduler.api.objects import Node, Pod
-from scheduler.api.resources import KINDS, resource_of
+from scheduler.api.resources import resource_of
 from scheduler.assembly.errors import ManifestError
 from scheduler.config.load import is_scheduler_config
 from scheduler.simulate.admission.apply import is_stored
 from scheduler.simulate.findings import Finding, FindingKind, abbreviated
 from scheduler.simulate.inputs.collection import Manifests
 from scheduler.simulate.inputs.decoding import decode_document, decode_workload
+from scheduler.simulate.inputs.device_versions import to_v1, type_of, with_written_paths
 from scheduler.simulate.inputs.field_checks import WorkloadFields, field_problems
 from scheduler.simulate.inputs.history import mapping_at
 from scheduler.simulate.inputs.rejections import name_findings, workload_findings
@@ -111,7 +112,7 @@ def _add_value(found: Manifests, place: str, value: Any, reading: _Reading) -> N
             raise ManifestError(f"{place}: a second KubeSchedulerConfiguration; the first is in {found.config[0]}")
         found.config = (place, value)
     else:
-        _add_object(found, place, value, KINDS.get((api_version, kind)), reading)
+        _add_object(found, place, value, type_of(value), reading)
 
 
 def _add_object(
@@ -137,7 +138,7 @@ def _add_object(
         found.findings += name_findings("Pod", item.metadata.namespace or "default", item.metadata.name)
     is_dumped = type_ in (Pod, Node) and value["metadata"].get("resourceVersion")
     if not has_workload and not is_dumped:
-        _report(found, place, value, field_problems(type_, value))
+        _report(found, place, value, [with_written_paths(each, value) for each in field_problems(type_, to_v1(value))])
 
 
 def _add_workload(found: Manifests, place: str, value: dict[str, Any], *, has_model: bool) -> None:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 from scheduler.api.resources import RESOURCES
 from scheduler.config.errors import closest
 from scheduler.simulate.findings import Finding, FindingKind, abbreviated
+from scheduler.simulate.inputs.device_versions import why_not_convertible
 from scheduler.simulate.inputs.directories import KUSTOMIZATION
 from scheduler.simulate.inputs.harmless_kinds import is_harmless
 from scheduler.simulate.inputs.history import History, content_of, identity_of, mapping_at
@@ -86,6 +87,8 @@ def effect_of(value: dict[str, Any]) -> tuple[FindingKind, str] | None:
         return None
     if api_version == "scheduling.k8s.io/v1beta1" and kind in ("PodGroup", "Workload"):
         return (FindingKind.NOT_SIMULATED, _NEEDS_GATE) if kind == "PodGroup" else None  # Workloads are templates.
+    if reason := why_not_convertible(value):
+        return FindingKind.NOT_SIMULATED, f"not read, because {reason}"
     group = api_version.rpartition("/")[0]
     has_pods = describes_pods(value)
     if ("." not in group or group in _BUILT_IN_GROUPS) and (reason := _not_served(api_version, kind)):
