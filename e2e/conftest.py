@@ -38,6 +38,7 @@ _NEEDS = {
     "chaos_programs": ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"),
     "device_cluster": ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"),
     "volcano_cluster": ("etcd", "kube-apiserver"),
+    "all_versions": ("etcd", "kube-apiserver"),
 }
 # Parallel runs give all tests of one of these session fixtures to one worker. Its control plane then starts once, and
 # sees the tests in the same order in every run.

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from http import HTTPStatus
 from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import quote
@@ -21,6 +22,7 @@ from scheduler.client.errors import ApiError, TransportError
 from scheduler.client.transport.session import Session
 from scheduler.simulate.inputs.collection import CLUSTER
 from scheduler.simulate.inputs.declared import DEVICE_KINDS
+from scheduler.simulate.inputs.device_versions import OLDER_VERSIONS, to_v1, why_not_convertible
 from scheduler.simulate.inputs.ignored_groups import GROUP_ANNOTATION
 from scheduler.simulate.inputs.manifests import ManifestError
 from scheduler.simulate.progress import unseen
@@ -91,7 +93,7 @@ class Live(msgspec.Struct, frozen=True):
     """The default namespace of the kubeconfig context."""
     workloads: list[Workload] = []
     unserved: list[str] = []
-    """The plural names of device kinds that the cluster may have only in an older version."""
+    """The plural names of device kinds that the cluster serves in no version that can be converted."""
 
     @property
     def notes(self) -> list[str]:
@@ -102,7 +104,7 @@ class Live(msgspec.Struct, frozen=True):
         ]
         if self.unserved:
             names = ", ".join(self.unserved)
-            notes.append(f"The cluster does not serve {names} in resource.k8s.io/v1; older versions are not read.")
+            notes.append(f"The cluster does not serve {names} in resource.k8s.io/v1, or in a form that converts to it.")
         return notes
 
 
@@ -180,12 +182,12 @@ async def read_all(
         for resource in (*READ, *READ_FOR_CREATION) if creation else READ:
             fields = kinds.UNFINISHED_PODS.field if resource is kinds.PODS and not finished_members else ""
             try:
-                found += await list_objects(session, resource, progress, fields=fields, workloads=workloads)
+                if resource.kind in OLDER_VERSIONS:
+                    found += await _list_devices(session, resource, progress, unserved)
+                else:
+                    found += await list_objects(session, resource, progress, fields=fields, workloads=workloads)
             except READ_ERRORS as exc:
-                status = exc.status if isinstance(exc, ApiError) else 0
-                if status == _NOT_FOUND and resource in _DEVICES:
-                    unserved.append(resource.plural)
-                elif status == _FORBIDDEN:
+                if isinstance(exc, ApiError) and exc.status == _FORBIDDEN:
                     forbidden[resource] = str(exc)
                 else:
                     raise ManifestError(f"cluster {connection.base_url}: {resource.plural}: {exc}") from exc
@@ -204,6 +206,29 @@ async def read_all(
         workloads or [],
         unserved if unserved and any(map(_involves_devices, found)) else [],
     )
+
+
+async def _list_devices(
+    session: Session, resource: kinds.Resource[Any], progress: Progress, unserved: list[str]
+) -> list[Model]:
+    """Return the objects of a device kind from its newest served version, or add its name to `unserved`."""
+    for version in (resource.version, *OLDER_VERSIONS[resource.kind]):
+        served = resource if version == resource.version else replace(resource, version=version, type=dict)
+        try:
+            items: list[Any] = await list_objects(session, served, progress, required=True)
+        except ApiError as exc:
+            if not exc.is_not_found:
+                raise
+            continue
+        if served is resource:
+            return items
+        values = [item | {"apiVersion": served.api_version, "kind": served.kind} for item in items]
+        if any(map(why_not_convertible, values)):
+            unserved.append(resource.plural)
+        return [decode_as(resource.type, to_v1(value)) for value in values if not why_not_convertible(value)]
+    if resource.kind not in OPTIONAL:
+        unserved.append(resource.plural)
+    return []
 
 
 def _involves_devices(item: Model) -> bool:
@@ -229,8 +254,12 @@ async def list_objects(
     *,
     fields: str = "",
     workloads: list[Workload] | None = None,
+    required: bool = False,
 ) -> list[Model]:
-    """Return the objects that match a field selector. Those with pod templates are also appended to `workloads`."""
+    """Return the objects that match a field selector. Those with pod templates are also appended to `workloads`.
+
+    An optional kind that the server lacks has no objects, unless it is `required`.
+    """
     templates: list[Workload] = []
     items: list[Model] = []
     selector = f"&fieldSelector={quote(fields, safe='')}" if fields else ""
@@ -242,7 +271,7 @@ async def list_objects(
         try:
             page = msgspec.json.decode(await session.request("GET", resource.path() + query), type=_Page)
         except ApiError as exc:
-            if exc.status == _NOT_FOUND and (resource.kind in OPTIONAL or resource in READ_FOR_CREATION):
+            if exc.is_not_found and not required and (resource.kind in OPTIONAL or resource in READ_FOR_CREATION):
                 return []  # a server without this kind
             if exc.status != _EXPIRED or not token:
                 raise

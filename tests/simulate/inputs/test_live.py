@@ -105,6 +105,23 @@ async def test_unserved_device_kinds_are_named_only_if_a_pod_has_claims(server: 
     assert note.startswith("The cluster does not serve resourceclaims in resource.k8s.io/v1")
 
 
+async def test_device_kinds_are_read_in_the_newest_served_version(server: FakeApiServer) -> None:
+    for resource in (kinds.DEVICE_CLASSES, kinds.RESOURCE_SLICES, kinds.DEVICE_TAINT_RULES):
+        server.on("GET", resource.path(), status(404, "NotFound", "the server could not find it"))
+    server.on("GET", "/apis/resource.k8s.io/v1beta2/deviceclasses", reply(page("gpu")))
+    devices = [{"name": "gpu-0", "basic": {"attributes": {"model": {"string": "a100"}}}}]
+    slices = [{"metadata": {"name": "s"}, "spec": {"devices": devices}}]
+    server.on("GET", "/apis/resource.k8s.io/v1beta1/resourceslices", reply({"items": slices}))
+    selectors = {"by-pool": {"pool": "a"}, "by-class": {"deviceClassName": "gpu"}}
+    rules = [{"metadata": {"name": name}, "spec": {"deviceSelector": each}} for name, each in selectors.items()]
+    server.on("GET", "/apis/resource.k8s.io/v1alpha3/devicetaintrules", reply({"items": rules}))
+    live = await read_all(server.connection)
+    objects: list[Any] = live.objects
+    assert [item.metadata.name for item in objects] == ["gpu", "s", "by-pool"]
+    assert objects[1].spec.devices[0].attributes["model"].string == "a100"
+    assert live.unserved == ["devicetaintrules"]
+
+
 async def test_a_forbidden_error_names_the_cluster(server: FakeApiServer) -> None:
     server.on("GET", kinds.PODS.path(), status(403, "Forbidden", "pods is forbidden"))
     with pytest.raises(ManifestError) as caught:
