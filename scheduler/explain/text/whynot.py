@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
+
 from scheduler.api.topology_labels import HOSTNAME_LABEL
 from scheduler.explain.text.grid import Grid, Styled
 from scheduler.framework.explain.wording import count
@@ -23,6 +25,7 @@ def parts(answer: WhyNot, *, table: bool = True) -> list[Part]:
     output: list[Part] = [Styled(_sentence(answer.sentence), "bold")]
     if answer == type(answer)(sentence=answer.sentence):  # The pod fits, and waits at Permit.
         return output
+    output += [Styled(_sentence(text)) for text in answer.unmatched]
     if answer.nearest is not None:
         output.append(Styled(_sentence(answer.nearest.sentence)))
     output += [Styled(_sentence(item.sentence)) for item in answer.spread]
@@ -45,7 +48,12 @@ def helps(answer: WhyNot) -> list[Part]:
         text = f"None of the changes tried would help ({tried})" if answer.tried else "There is nothing to try"
         return [Styled(text, "yellow"), *_not_tried(answer)]
     heading = "Would help" if len(answer.helps) == 1 else "Any one of these would help"
-    return [Styled(heading, "bold"), *suggestion_lines(answer.helps), *_not_tried(answer)]
+    shown = answer.helps
+    if any(one.simulated for one in shown):
+        shown = tuple(
+            one if one.simulated else replace(one, sentence=f"{one.sentence} (not simulated)") for one in shown
+        )
+    return [Styled(heading, "bold"), *suggestion_lines(shown), *_not_tried(answer)]
 
 
 def suggestion_lines(suggestions: Sequence[Help | GroupHelp]) -> list[Part]:

@@ -28,7 +28,7 @@ from scheduler.explain.views.groups import (
     QueueView,
 )
 from scheduler.explain.views.pods import Pending, PendingGroup, PodView, QueueEvent
-from scheduler.explain.views.whynot import Evaluation, Help, NearestMiss, WhyNot
+from scheduler.explain.views.whynot import Evaluation, Help, HelpPart, NearestMiss, WhyNot
 from scheduler.framework.explain.base_view import API_VERSION, View
 from scheduler.framework.explain.filter_views import (
     AffinityArithmetic,
@@ -54,6 +54,7 @@ __all__ = [
     "GroupHelp",
     "GroupPlacement",
     "Help",
+    "HelpPart",
     "Lack",
     "Members",
     "NearestMiss",

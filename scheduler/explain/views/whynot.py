@@ -17,6 +17,14 @@ class NearestMiss(View, frozen=True, kw_only=True):
     lacks: tuple[Lack, ...] = ()
 
 
+class HelpPart(View, frozen=True, kw_only=True):
+    """One of the changes that a suggestion combines. `nodes` are the nodes that it edits."""
+
+    kind: str
+    change: Mapping[str, str] = {}
+    nodes: tuple[str, ...] = ()
+
+
 class Help(View, frozen=True, kw_only=True):
     """A suggested change that was verified to make the pod schedulable.
 
@@ -24,6 +32,8 @@ class Help(View, frozen=True, kw_only=True):
     - `opens`: the number of nodes that become feasible; `nodes`: the names of some of them.
     - `cost`: the sort key, lower for smaller changes.
     - `commands`: the shell commands that apply it, if kubectl can.
+    - `parts`: the single changes, if `kind` joins several with "+".
+    - `simulated`: a new simulation with the change placed the pod. Otherwise only the filters were run.
     """
 
     kind: str
@@ -33,16 +43,19 @@ class Help(View, frozen=True, kw_only=True):
     nodes: tuple[str, ...] = ()
     cost: int = 0
     commands: tuple[str, ...] = ()
+    parts: tuple[HelpPart, ...] = ()
+    simulated: bool = False
 
 
 class WhyNot(View, frozen=True, kw_only=True):
     """Why a pod fits no node, with suggestions.
 
-    `facts` has further observations, one sentence each. `tried` counts the changes tried; `not_tried` says what could
-    not be tried, and why.
+    `unmatched` has a sentence for each selector that matches nothing, with the values that exist. `facts` has further
+    observations. `tried` counts the changes tried; `not_tried` says what could not be tried, and why.
     """
 
     sentence: str
+    unmatched: tuple[str, ...] = ()
     rejected: tuple[Rejected, ...] = ()
     nearest: NearestMiss | None = None
     spread: tuple[SpreadArithmetic, ...] = ()

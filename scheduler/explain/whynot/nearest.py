@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from scheduler.framework.explain.survey import Survey
 
 
+_MAX_ROWS: Final = 256
 _MAX_TIES: Final = 3
 """If more nodes than this tie for nearest and none is short of a resource, no nearest miss is reported."""
 
@@ -41,6 +42,14 @@ def things_missing(survey: Survey) -> npt.NDArray[np.float64]:
     distance += weight / (1 + weight)
     distance[~survey.live | survey.fits] = np.inf
     return distance
+
+
+def nearest_rows(survey: Survey, most: int = _MAX_ROWS) -> list[int]:
+    """Return the rows of the rejected nodes that come closest to fitting the pod, the closest first."""
+    distance = things_missing(survey)
+    order = np.argsort(distance, kind="stable")[:most]
+    rows: list[int] = order[np.isfinite(distance[order])].tolist()
+    return rows
 
 
 def nearest_miss(survey: Survey) -> NearestMiss | None:

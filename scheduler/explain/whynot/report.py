@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from scheduler.api.objects import Pod
     from scheduler.cache.pods import PodInfo
     from scheduler.cache.state import ClusterState
+    from scheduler.explain.whynot.verifier import Confirm
     from scheduler.framework.explain.survey import Survey
     from scheduler.framework.runtime.profile import Profile
 
@@ -37,19 +38,32 @@ _MAX_NODES = 50
 _MAX_RESERVED = 3
 
 
-def explain(state: ClusterState, profile: Profile, pod: PodInfo, *, shown: int = _MAX_SUGGESTIONS) -> WhyNot | None:
+def explain(
+    state: ClusterState,
+    profile: Profile,
+    pod: PodInfo,
+    *,
+    shown: int = _MAX_SUGGESTIONS,
+    confirm: Confirm | None = None,
+) -> WhyNot | None:
     """Run `why_not` to completion. Return None if the pod fits a node and nothing holds it back."""
-    return in_one_go(why_not(state, profile, pod, shown=shown))
+    return in_one_go(why_not(state, profile, pod, shown=shown, confirm=confirm))
 
 
 def why_not(
-    state: ClusterState, profile: Profile, pod: PodInfo, *, shown: int = _MAX_SUGGESTIONS
+    state: ClusterState,
+    profile: Profile,
+    pod: PodInfo,
+    *,
+    shown: int = _MAX_SUGGESTIONS,
+    confirm: Confirm | None = None,
 ) -> Generator[None, None, WhyNot | None]:
     """Compute the explanation in steps, between which the state may change, with at most `shown` suggestions.
 
     A gated pod is evaluated without its gates, and every suggestion includes removing them.
+    See `Verifier` for `confirm`.
     """
-    verifier = Verifier(state, profile, pod)
+    verifier = Verifier(state, profile, pod, confirm)
     survey = verifier.survey()
     if survey.fits.any() and not pod.gates:
         return _explain_permit_wait(survey)
@@ -66,6 +80,7 @@ def why_not(
         *_reserved(survey),
         *collect(survey, FilterExplainer, lambda one: _sentences(one.facts(survey, why))),
     )
+    unmatched = collect(survey, FilterExplainer, lambda one: _sentences(one.unmatched(survey)))
     fits = survey.names
     yield
     if fits:
@@ -76,6 +91,7 @@ def why_not(
         found = [Found(both(ungated(pod), one.change), one.nodes, one.opens) for one in found]
     return WhyNot(
         sentence=summary,
+        unmatched=tuple(unmatched),
         rejected=rejected,
         nearest=nearest,
         spread=tuple(one for one in constraints if isinstance(one, SpreadArithmetic)),
@@ -154,10 +170,9 @@ def _explain_gated(verifier: Verifier, fits: list[str], rejected: tuple[Rejected
     """Return the explanation for a pod that is blocked only by its gates."""
     pod, total = verifier.pod, len(verifier.state.nodes)
     summary = f"{_waiting(pod)} it fits on {len(fits)} of {count(total, 'node')}"
-    found = Found(ungated(pod), fits, len(fits))
-    return WhyNot(
-        sentence=summary, rejected=rejected, helps=(found.help(),), tried=1, not_tried=tuple(verifier.errors.values())
-    )
+    change = verifier.confirm(ungated(pod), fits)
+    helps = () if change is None else (Found(change, fits, len(fits)).help(),)
+    return WhyNot(sentence=summary, rejected=rejected, helps=helps, tried=1, not_tried=tuple(verifier.errors.values()))
 
 
 def ungated(pod: PodInfo) -> Suggestion:

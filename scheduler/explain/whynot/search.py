@@ -7,13 +7,16 @@ from itertools import combinations
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
+from msgspec.structs import replace
 
-from scheduler.explain.views import Help
-from scheduler.explain.whynot.suggestions import daemons, evict, moves, nodes
+from scheduler.explain.views import Help, HelpPart
+from scheduler.explain.whynot.suggestions import daemons, evict, moves, nodes, rollouts
 from scheduler.framework.explain.explainers import attributed, filter_explainers, isolated
 from scheduler.framework.explain.interface import FilterExplainer
 from scheduler.framework.explain.kubectl import shell_lines
+from scheduler.framework.explain.removal import REMOVALS
 from scheduler.framework.explain.suggestion import Suggestion, both
+from scheduler.framework.explain.wording import nothing
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator, Iterator, Sequence
@@ -32,8 +35,10 @@ _MAX_PRE_FILTER_FIXES: Final = 3
 _MAX_FOLLOW_UPS: Final = 20
 """The maximum number of follow-up changes tried after each fix for a PreFilter rejection."""
 _MAX_PER_KIND: Final = 2
-_SINGLE_SUGGESTION_KINDS: Final = frozenset(("removePods", "raisePriority"))
+_LISTED_ONCE: Final = frozenset(("raisePriority", "createClaim"))
 """The kinds for which only the cheapest suggestion is listed."""
+_MAX_REFUTED: Final = 3
+"""An option is given up once so many of its alternatives pass the filters, but are not confirmed."""
 _MAX_NODE_NAMES: Final = 10
 
 
@@ -58,6 +63,8 @@ class Found:
             nodes=tuple(self.nodes[:_MAX_NODE_NAMES]),
             cost=change.cost,
             commands=shell_lines(change.kubectl),
+            parts=tuple(HelpPart(kind=one.kind, change=one.details, nodes=tuple(one.nodes)) for one in change.parts),
+            simulated=change.simulated,
         )
 
 
@@ -67,6 +74,7 @@ def search(bench: Verifier, shown: int) -> Steps:
     for generator in generators(bench.survey()):
         options += filter(None, generator(bench.survey()))
         yield
+    options += rollouts.options(bench.survey())
     victims: list[evict.Victims] = []
     for node in evict.nodes_to_try(bench.survey()):
         yield
@@ -106,36 +114,57 @@ def _singles(verifier: Verifier, options: Sequence[Option], shown: int) -> Steps
     for option in options:
         if verifier.tried >= _MAX_SINGLES or len(_best(found, shown)) >= shown:
             break
-        one = yield from _try_option(verifier, option)
+        one = yield from _try_option(verifier, option, lambda one: one in _best([*found, one], shown))
         if one is not None:
             found.append(one)
     return found
 
 
-def _try_option(verifier: Verifier, option: Option) -> Generator[None, None, Found | None]:
-    """Try an option's alternatives and merge the successful ones."""
-    opened: dict[str, None] = {}
-    successful: list[Suggestion] = []
+def _try_option(
+    verifier: Verifier, option: Option, is_wanted: Callable[[Found], bool]
+) -> Generator[None, None, Found | None]:
+    """Return an option's first successful alternative, merged with those that make the same change elsewhere."""
+    successful: list[Found] = []
+    refuted = 0
     for change in option:
-        names: list[str] = []
+        if successful and change.merge is None and change.details != successful[0].change.details:
+            continue
         with isolated(verifier.errors, *change.sources):
-            names = verifier.opened(change)
+            if (one := _filtered(verifier, change)) is not None and (successful or is_wanted(one)):
+                confirmed = _confirmed(verifier, one)
+                successful += filter(None, [confirmed])
+                refuted += confirmed is None
         yield
-        if names:
-            successful.append(change)
-            opened.update(dict.fromkeys(names))
+        if refuted == _MAX_REFUTED:
+            break
     if not successful:
         return None
-    first = successful[0]
-    new = {node.metadata.name for change in successful for node in change.new}
-    known = sorted(opened.keys() - new)
+    first, changes = successful[0].change, [one.change for one in successful]
+    known = sorted({name for one in successful for name in one.nodes})
     with isolated(verifier.errors, *first.sources):
-        merged = first if first.merge is None else first.merge(successful)
+        merged = first if first.merge is None else first.merge(changes)
         for plugin in first.sources:
             merged = attributed(merged, plugin)
+        merged = replace(merged, simulated=all(change.simulated for change in changes))
         merged.sentence(known)  # a plugin's text must fail here, not while the response is built
-        return Found(merged, known, len(opened))
+        return Found(merged, known, len(known) + sum(one.opens - len(one.nodes) for one in successful))
     return None
+
+
+def _filtered(verifier: Verifier, change: Suggestion) -> Found | None:
+    """Return the change with the nodes that it opens, or None if the filters still reject all."""
+    opened = verifier.opened(change)
+    for one in change.singles:
+        if one.nodes and one.effect is nothing:  # Its sentence names the opened nodes as the ones to edit.
+            opened = [name for name in opened if name in one.nodes]
+    if change.parts and change.new:
+        opened = sorted(set(opened).difference(change.known(opened)))
+    return Found(change, change.known(opened), len(opened)) if opened else None
+
+
+def _confirmed(verifier: Verifier, found: Found) -> Found | None:
+    change = verifier.confirm(found.change, found.nodes)
+    return None if change is None else Found(change, found.nodes, found.opens)
 
 
 def _pairs(verifier: Verifier, options: Sequence[Option], shown: int) -> Steps:
@@ -186,10 +215,9 @@ def _try_pair(verifier: Verifier, first: Suggestion, second: Suggestion) -> Foun
     sources = first.sources | second.sources
     # A plugin that has already failed is the likely cause, so its partner is not blamed.
     with isolated(verifier.errors, *(sources & verifier.errors.keys() or sources)):
-        change = both(first, second)
-        if opened := verifier.opened(change):
-            change.sentence(change.known(opened))
-            return Found(change, change.known(opened), len(opened))
+        if (found := _filtered(verifier, both(first, second))) is not None:
+            found.change.sentence(found.nodes)
+            return _confirmed(verifier, found)
     return None
 
 
@@ -211,7 +239,7 @@ def _obstacle_sets(survey: Survey) -> list[frozenset[str]]:
 def _compatible(one: Suggestion, other: Suggestion) -> bool:
     """Return whether two changes are independent enough to be tried as a pair."""
     if one.kind != other.kind:
-        return not (one.gone and other.gone)
+        return not (one.gone and other.gone) or {one.kind, other.kind} == REMOVALS
     return one.details != other.details and not one.nodes and not one.gone and not one.adjusts_amounts
 
 
@@ -221,11 +249,22 @@ def _best(found: Sequence[Found], shown: int) -> list[Found]:
     seen: set[object] = set()
     for one in sorted(found, key=lambda one: (one.change.cost, -len(one.nodes))):
         change = one.change
-        same_kind = sum(1 for other in kept if other.change.kind == change.kind)
         details = change.details.keys() if change.adjusts_amounts else change.details.items()
-        key = (frozenset(change.kind.split("+")), tuple(sorted(details)))
-        if key in seen or same_kind >= (1 if change.kind in _SINGLE_SUGGESTION_KINDS else _MAX_PER_KIND):
-            continue
-        seen.add(key)
-        kept.append(one)
+        keys = {(frozenset(change.kind.split("+")), tuple(sorted(details))), change.sentence(one.nodes)}
+        if seen.isdisjoint(keys) and _adds_to(
+            change, [each.change for each in kept if each.change.kind == change.kind]
+        ):
+            seen |= keys
+            kept.append(one)
     return kept[:shown]
+
+
+def _adds_to(change: Suggestion, cheaper: Sequence[Suggestion]) -> bool:
+    """Return whether a change is worth listing after these of its kind. A further removal must hit lower priorities."""
+    if not cheaper:
+        return True
+    if len(cheaper) >= _MAX_PER_KIND or change.kind in _LISTED_ONCE:
+        return False
+    if change.kind in REMOVALS and change.gone and cheaper[0].gone:
+        return max(pod.priority for pod in change.gone) < max(pod.priority for pod in cheaper[0].gone)
+    return True

@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 from contextlib import ExitStack, contextmanager
-from typing import TYPE_CHECKING, Any
+from functools import reduce
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from scheduler.framework.explain.removal import without_replacements
+from scheduler.framework.explain.suggestion import both
 from scheduler.framework.explain.survey import Survey
+from scheduler.framework.explain.trials import with_objects
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Sequence
@@ -18,14 +22,19 @@ if TYPE_CHECKING:
     from scheduler.framework.explain.suggestion import Option, Suggestion
     from scheduler.framework.runtime.profile import Profile
 
+    Confirm = Callable[[Suggestion, list[str]], Suggestion | None]
+
 
 class Verifier:
     """Tries changes for one pod, with filter caches separate from those of real decisions.
 
-    `tried` counts the changes tried. `errors` collects the explainer failures of all its surveys.
+    `tried` counts the changes tried. `errors` collects the explainer failures of all its surveys. `confirm` gets each
+    change that passes the filters, with the existing nodes that it opens. It returns the change as it must be stated to
+    hold after controllers and other pending pods have reacted, or None if it does not hold.
     """
 
-    def __init__(self, state: ClusterState, profile: Profile, pod: PodInfo) -> None:
+    def __init__(self, state: ClusterState, profile: Profile, pod: PodInfo, confirm: Confirm | None = None) -> None:
+        self.confirm = confirm or (lambda change, _nodes: predicted(change, pod))
         self.state = state
         self.profile = profile.aside()
         self.pod = pod
@@ -63,6 +72,11 @@ class Verifier:
             yield edited(self.pod, change, self.state) if possible else None
 
 
+def predicted(change: Suggestion, pod: PodInfo) -> Suggestion:
+    """Return a change as it must be stated when no simulation shows how controllers react to it."""
+    return reduce(both, (without_replacements(one, pod) for one in change.singles))
+
+
 @contextmanager
 def applied(state: ClusterState, change: Suggestion) -> Iterator[bool]:
     """Temporarily apply a change to the cluster. Yield False, and change nothing, if one of its nodes is gone."""
@@ -71,7 +85,7 @@ def applied(state: ClusterState, change: Suggestion) -> Iterator[bool]:
         return
     with ExitStack() as stack:
         nodes = stack.enter_context(state.what_if_nodes())
-        stack.enter_context(_with_objects(state, change.objects))
+        stack.enter_context(with_objects(state, change.objects))
         for name, edit in change.nodes.items():
             nodes.set(edit(state.nodes.node(state.nodes.rows[name])))
         for node in change.new:
@@ -102,21 +116,3 @@ def whole(pod: PodInfo) -> Pod:
     metadata = replace(known.metadata, name=pod.name, uid=pod.uid, resource_version=pod.resource_version)
     spec = replace(known.spec, priority=pod.priority, preemption_policy=pod.preemption_policy)
     return replace(known, metadata=metadata, spec=spec)
-
-
-@contextmanager
-def _with_objects(state: ClusterState, objects: Sequence[tuple[str, Any]]) -> Iterator[None]:
-    """Temporarily add objects, replacing any that have the same kind, namespace and name."""
-    before = []
-    try:
-        for kind, item in objects:
-            meta = item.metadata
-            before.append((kind, meta.namespace, meta.name, state.objects.get(kind, meta.namespace, meta.name)))
-            state.set_object(kind, item)
-        yield
-    finally:
-        for kind, namespace, name, item in reversed(before):
-            if item is None:
-                state.remove_object(kind, namespace, name)
-            else:
-                state.set_object(kind, item)

@@ -59,6 +59,11 @@ class FilterExplainer:
         del survey, status, rows
         return ()
 
+    def unmatched(self, survey: Survey) -> Iterable[str]:
+        """Return a sentence for each selector that matches nothing, with the values that exist."""
+        del survey
+        return ()
+
     def facts(self, survey: Survey, why: Why) -> Iterable[str]:
         """Return further observations, one sentence each. Also called if the plugin rejects no node."""
         del survey, why
@@ -77,6 +82,11 @@ class FilterExplainer:
     def node_objects(self, survey: Survey, like: Node, new: Node) -> Iterable[tuple[str, Any]]:
         """Return the (kind, object) pairs that would come with a `new` node of the same type as `like`."""
         del survey, like, new
+        return ()
+
+    def released_objects(self, survey: Survey, pods: Sequence[PodInfo]) -> Iterable[tuple[str, Any]]:
+        """Return the (kind, object) pairs that change once these pods are gone, such as their claims."""
+        del survey, pods
         return ()
 
 

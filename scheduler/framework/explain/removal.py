@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from msgspec.structs import replace
+
 from scheduler.api.owners import controller_of
 from scheduler.framework.explain.suggestion import Suggestion
 from scheduler.framework.explain.wording import count, listed
@@ -15,6 +17,8 @@ if TYPE_CHECKING:
 
 REMOVE: Final = 50
 COST_PER_POD: Final = 5
+REMOVALS: Final = frozenset(("removePods", "releaseClaims"))
+"""The kinds of suggestion that have the user delete the pods in `gone`."""
 
 
 class Application(NamedTuple):
@@ -43,6 +47,31 @@ def is_of_node(pod: PodInfo) -> bool:
     """Whether the pod comes with its node: of a daemon set, or a static one."""
     owner = controller_of(pod.shape.pod.metadata)
     return owner is not None and owner.kind in ("DaemonSet", "Node")
+
+
+def is_sibling(pod: PodInfo, other: PodInfo) -> bool:
+    """Return whether two pods belong to the same application, in any revisions."""
+    return (
+        pod.namespace == other.namespace and (own := application_of(pod)) is not None and own == application_of(other)
+    )
+
+
+def can_remove(other: PodInfo, pending: PodInfo) -> bool:
+    """Return whether removing a pod may be advised: it neither returns with its node nor is a sibling."""
+    return not (other.terminating or is_of_node(other) or is_sibling(pending, other))
+
+
+def without_replacements(change: Suggestion, pending: PodInfo) -> Suggestion:
+    """Extend a removal with scaling down the workloads whose replacements would be scheduled before the pending pod."""
+    if change.kind not in REMOVALS:
+        return change
+    ahead = (application_of(pod) for pod in change.gone if pod.priority > pending.priority)
+    owners = sorted({str(owner) for owner in ahead if owner is not None})
+    if not owners:
+        return change
+    words = f"and scaling down {listed(owners)}, so that no replacement takes the room,"
+    details = {**change.details, "scaleDown": ",".join(owners)}
+    return replace(change, details=details, what=lambda nodes: f"{change.what(nodes)} {words}")
 
 
 def removal(pods: Sequence[PodInfo], *, solves: Iterable[str]) -> Suggestion:

@@ -31,7 +31,8 @@ class Suggestion(msgspec.Struct, frozen=True, kw_only=True):
     - `evicts`: the scheduler would preempt `gone` by itself once the rest is applied.
     - `adjusts_amounts`: `details` holds amounts. Of suggestions that differ only in those, the cheapest is listed.
     - `kubectl`: the commands that apply the whole change, each as the unquoted arguments after `kubectl`.
-    - `sources`: the plugins that suggested it. Set by the search.
+    - `sources`: the plugins that suggested it. `parts`: the single changes that it combines. `simulated`: a new
+      simulation with the change placed the pod. The search sets these three.
     """
 
     kind: str
@@ -52,6 +53,13 @@ class Suggestion(msgspec.Struct, frozen=True, kw_only=True):
     adjusts_amounts: bool = False
     kubectl: Sequence[Command] = ()
     sources: frozenset[str] = frozenset()
+    parts: tuple[Suggestion, ...] = ()
+    simulated: bool = False
+
+    @property
+    def singles(self) -> tuple[Suggestion, ...]:
+        """The single changes that it consists of."""
+        return self.parts or (self,)
 
     def sentence(self, nodes: Sequence[str]) -> str:
         """Describe the change and its effect on these existing nodes."""
@@ -92,6 +100,8 @@ def both(first: Suggestion, second: Suggestion) -> Suggestion:
         evicts=first.evicts or second.evicts,
         kubectl=combined((first.kubectl, second.kubectl)),
         sources=first.sources | second.sources,
+        parts=(*first.singles, *second.singles),
+        simulated=first.simulated or second.simulated,
     )
 
 

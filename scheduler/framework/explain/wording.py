@@ -9,7 +9,7 @@ from scheduler.api.resource_names import CPU, EPHEMERAL_STORAGE, MEMORY, is_huge
 from scheduler.api.topology_labels import HOSTNAME_LABEL, REGION_LABEL, ZONE_LABEL
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Mapping, Sequence
 
     from scheduler.api.objects import Taint
 
@@ -23,6 +23,7 @@ _SHORT_KEYS: Final = {
     HOSTNAME_LABEL: "hostname",
 }
 _FEW: Final = 4
+_VALUES: Final = 6
 
 
 def resource_word(name: str) -> str:
@@ -68,6 +69,12 @@ def listed(items: Sequence[str], *, word: str = "and", most: int = _FEW) -> str:
     if more:
         return f"{', '.join(shown)} {word} {more} more" if word == "and" else f"{', '.join(shown)} or {more} others"
     return shown[0] if len(shown) == 1 else f"{', '.join(shown[:-1])} {word} {shown[-1]}" if shown else "none"
+
+
+def by_frequency(counts: Mapping[str, int], unit: str) -> str:
+    """Return "a (3 nodes) and b (1 node)", the most frequent values first."""
+    order = sorted(counts, key=lambda value: (-counts[value], value))
+    return listed([f"{value} ({count(counts[value], unit)})" for value in order], most=_VALUES)
 
 
 def any_of(nodes: Sequence[str]) -> str:

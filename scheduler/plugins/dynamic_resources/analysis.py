@@ -6,15 +6,25 @@ from collections import Counter
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
+from msgspec.structs import replace
 
+from scheduler.api.devices import ResourceClaimStatus
 from scheduler.devices.requests import AllocationError, Cause
+from scheduler.devices.search import Search
+from scheduler.framework.explain.trials import with_objects
 from scheduler.plugins.dynamic_resources.budget import Budget, SearchTimeoutError
 from scheduler.plugins.dynamic_resources.evaluation import Verdict
+from scheduler.plugins.dynamic_resources.kinds import CLAIMS
 from scheduler.plugins.dynamic_resources.plugin import NAME
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from scheduler.api.devices import ResourceClaim
+    from scheduler.cache.objects import Name
     from scheduler.devices.pools import PoolDevice, PoolView
     from scheduler.devices.requests import Rejection, Request
+    from scheduler.devices.state import Devices
     from scheduler.framework.explain.survey import Rows, Survey
     from scheduler.plugins.dynamic_resources.evaluation import Evaluation
 
@@ -34,10 +44,20 @@ class Shortfall(NamedTuple):
     rejected: dict[PoolDevice, Rejection]
 
     @property
+    def causes(self) -> Counter[Cause]:
+        """The number of the class's devices that each cause rejects first."""
+        return Counter(rejection.cause for rejection in self.rejected.values() if rejection.cause not in MISMATCHES)
+
+    @property
     def cause(self) -> Cause | None:
         """The cause that the devices closest to serving the request have, or None if none was rejected."""
-        causes = Counter(rejection.cause for rejection in self.rejected.values() if rejection.cause not in MISMATCHES)
+        causes = self.causes
         return max(causes, key=lambda cause: (cause is not Cause.SELECTOR, causes[cause]), default=None)
+
+    @property
+    def relevant(self) -> int:
+        """The number of the node's devices that belong to the request's class."""
+        return self.usable + self.causes.total()
 
 
 class Shortage(NamedTuple):
@@ -93,3 +113,52 @@ def _shortage(evaluation: Evaluation, rows: list[int], budget: Budget) -> list[S
         rejected = search.rejections.get(request, {})
         shortfalls.append(Shortfall(request, search.needed(request), total - len(rejected), rejected))
     return [Shortage(np.array(rows, np.intp), shortfalls, [view for view in search.views if view.state])]
+
+
+def extra_budget(survey: Survey) -> Budget:
+    """Return the time limit that all further analysis of a survey's shortages shares."""
+    budget: Budget = survey.cycle.data.setdefault(f"{NAME}/budget", Budget(_SECONDS))
+    return budget
+
+
+class Probe:
+    """Searches one node with hypothetical changes."""
+
+    def __init__(self, survey: Survey, row: int) -> None:
+        evaluation = evaluation_of(survey)
+        assert evaluation is not None
+        self._state, self._devices = survey.state, evaluation.devices
+        self._budget = extra_budget(survey)
+        search = evaluation.search(row, self._budget)
+        self._node, self._views = search.node, search.views
+        self.claims = search.claims
+        """The pod's claims that need devices."""
+
+    def holders(self) -> list[ResourceClaim]:
+        """Return the claims that hold devices of the node's pools, those with the most devices first."""
+        held = held_devices(self._devices, self._views)
+        return [
+            claim
+            for name in sorted(held, key=lambda name: (-held[name], name))
+            if (claim := self._state.objects.get(CLAIMS.key, *name))
+        ]
+
+    def fits(self, released: Iterable[ResourceClaim], claims: Sequence[ResourceClaim] | None = None) -> bool:
+        """Return whether the pod's claims, or `claims`, fit once others are released. Raises SearchTimeoutError."""
+        self._budget.tick()
+        with with_objects(self._state, [deallocated(claim) for claim in released]):
+            try:
+                return Search(self._devices, claims or self.claims, self._node, self._budget.tick).run()
+            except AllocationError:
+                return False
+
+
+def held_devices(devices: Devices, views: Iterable[PoolView]) -> Counter[Name]:
+    """Return how many devices of these pools each claim holds."""
+    uses = (use for view in views for uses in devices.usage.of(view.id).values() for use in uses)
+    return Counter(use.claim for use in uses if use.stored)
+
+
+def deallocated(claim: ResourceClaim) -> tuple[str, ResourceClaim]:
+    """Return the (kind, object) pair of a claim without its allocation."""
+    return CLAIMS.key, replace(claim, status=ResourceClaimStatus())

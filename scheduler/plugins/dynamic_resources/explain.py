@@ -11,14 +11,18 @@ from scheduler.framework.explain.interface import FilterExplainer, ScoreExplaine
 from scheduler.framework.explain.wording import Words, count, have, listed
 from scheduler.plugins.dynamic_resources import wording
 from scheduler.plugins.dynamic_resources.analysis import evaluation_of, shortages
+from scheduler.plugins.dynamic_resources.causes import causes_of
 from scheduler.plugins.dynamic_resources.evaluation import Verdict
 from scheduler.plugins.dynamic_resources.new_node import devices_of_copy
+from scheduler.plugins.dynamic_resources.releases import released_by
 from scheduler.plugins.dynamic_resources.suggest import options
+from scheduler.plugins.dynamic_resources.unmatched import unmatched_selectors
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterator, Sequence
 
     from scheduler.api.node import Node
+    from scheduler.cache.pods import PodInfo
     from scheduler.framework.explain.interface import ScorePair, Why
     from scheduler.framework.explain.suggestion import Option
     from scheduler.framework.explain.survey import Rows, Survey
@@ -35,6 +39,14 @@ _SUMMARIES: Final = {
     Cause.TAKEN: "too few devices left for {}",
     Cause.COUNTER: "too little of a shared counter for {}",
     Cause.CONSTRAINT: "no devices that meet the constraints of {}",
+}
+_CONDITIONS: Final = {
+    Cause.SELECTOR: "match the selectors",
+    Cause.CAPACITY: "have the capacity",
+    Cause.TAINT: "are untainted",
+    Cause.IN_USE: "are free",
+    Cause.COUNTER: "have their shared counters",
+    Cause.CONSTRAINT: "meet the constraints",
 }
 
 
@@ -56,8 +68,12 @@ class DevicesExplainer(FilterExplainer, ScoreExplainer):
         groups: dict[str, list[Rows]] = {}
         for shortage in shortages(survey):
             if len(own := np.intersect1d(shortage.rows, rows)):
-                groups.setdefault(_summary(shortage), []).append(own)
+                groups.setdefault(_summary(survey, shortage), []).append(own)
         yield from ((have(text), np.concatenate(parts)) for text, parts in groups.items())
+
+    def unmatched(self, survey: Survey) -> Iterator[str]:
+        """Show the devices' values of what a selector reads, if it matches no device."""
+        return unmatched_selectors(survey)
 
     def facts(self, survey: Survey, why: Why) -> Iterator[str]:
         """List the rejected devices of one node for each distinct reason."""
@@ -65,7 +81,7 @@ class DevicesExplainer(FilterExplainer, ScoreExplainer):
         examples: dict[str, Shortage] = {}
         for shortage in shortages(survey):
             if shortage.unusable_pools or any(shortfall.rejected for shortfall in shortage.shortfalls):
-                examples.setdefault(_summary(shortage), shortage)
+                examples.setdefault(_summary(survey, shortage), shortage)
         for shortage in list(examples.values())[:_DETAILED_NODES]:
             node = survey.state.nodes.name(int(shortage.rows[0]))
             yield from (f"On {node}, {_details(shortfall)}" for shortfall in shortage.shortfalls)
@@ -82,6 +98,10 @@ class DevicesExplainer(FilterExplainer, ScoreExplainer):
             return []
         return list(devices_of_copy(survey.state, like.metadata.name, new.metadata.name))
 
+    def released_objects(self, survey: Survey, pods: Sequence[PodInfo]) -> list[tuple[str, Any]]:
+        """Deallocate the claims that only these pods use."""
+        return released_by(survey.state, pods)
+
     def describe_scores(self, pair: ScorePair) -> str:
         """Say which node serves the earlier alternatives of `firstAvailable`."""
         if pair.raw[0] == pair.raw[1]:
@@ -90,17 +110,22 @@ class DevicesExplainer(FilterExplainer, ScoreExplainer):
         return f"{better} has devices for earlier alternatives in firstAvailable"
 
 
-def _summary(shortage: Shortage) -> str:
+def _summary(survey: Survey, shortage: Shortage) -> str:
     first = shortage.shortfalls[0]
     request = wording.request_text(first.request)
     if len(shortage.shortfalls) > 1:
         name = first.request.name.partition("/")[0]
         return f"devices for no alternative of request {name} of claim {first.request.claim.metadata.name}"
-    if first.cause is None and shortage.unusable_pools:
+    causes = causes_of(survey, shortage)
+    if not causes and shortage.unusable_pools:
         return f"a resource pool that is {shortage.unusable_pools[0].state}"
-    if first.cause is None and not first.usable:
+    if not causes and not first.relevant:
         return f"no devices of class {first.request.spec.device_class_name}"
-    return _SUMMARIES[first.cause].format(request)
+    if len(causes) > 1:
+        return f"too few devices that {listed([_CONDITIONS[cause] for cause in causes])} for {request}"
+    if causes == (Cause.CONSTRAINT,):  # A constraint spans requests, so the one that fails first is arbitrary.
+        request = f"claim {first.request.claim.metadata.name}"
+    return _SUMMARIES[next(iter(causes), None)].format(request)
 
 
 def _details(shortfall: Shortfall) -> str:
@@ -110,4 +135,6 @@ def _details(shortfall: Shortfall) -> str:
         names.setdefault(wording.rejection_text(request, entry, rejection), []).append(entry.device.name)
     needs = "all matching devices" if request.spec.allocation_mode == ALL else count(shortfall.needed, "device")
     reasons = [f"{listed(devices)} {'is' if len(devices) == 1 else 'are'} {text}" for text, devices in names.items()]
-    return f"{wording.request_text(request)} needs {needs}: {'; '.join(reasons) or f'the node has {shortfall.usable}'}"
+    if not reasons or 0 < shortfall.relevant < shortfall.needed:
+        reasons.insert(0, f"the node has {shortfall.relevant}")
+    return f"{wording.request_text(request)} needs {needs}: {'; '.join(reasons)}"

@@ -6,15 +6,15 @@ from typing import TYPE_CHECKING, Any, Final
 
 from msgspec.structs import replace
 
-from scheduler.api.devices import DeviceTaintRuleSpec, DeviceToleration, ResourceClaimStatus
+from scheduler.api.devices import DeviceTaintRuleSpec, DeviceToleration
 from scheduler.devices.requests import ALL, Cause, expression_of
-from scheduler.devices.state import devices_of
 from scheduler.framework.explain.suggestion import Suggestion
-from scheduler.framework.explain.wording import count, listed
+from scheduler.framework.explain.wording import count
 from scheduler.plugins.dynamic_resources import wording
 from scheduler.plugins.dynamic_resources.analysis import shortages
 from scheduler.plugins.dynamic_resources.extended import UNWRITTEN
 from scheduler.plugins.dynamic_resources.kinds import CLAIMS, TAINT_RULES
+from scheduler.plugins.dynamic_resources.releases import releases
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -24,13 +24,10 @@ if TYPE_CHECKING:
     from scheduler.devices.requests import Rejection, Request
     from scheduler.framework.explain.suggestion import Option
     from scheduler.framework.explain.survey import Survey
-    from scheduler.plugins.dynamic_resources.analysis import Shortfall
 
 _NODES: Final = 8
 """How many kinds of node are examined."""
-_MAX_RELEASED: Final = 8
-_RULE_COST, _CLAIM_COST, _RELEASE_COST = 20, 40, 55
-_OCCUPIED: Final = (Cause.IN_USE, Cause.COUNTER, Cause.CAPACITY)
+_RULE_COST, _CLAIM_COST = 20, 40
 
 
 def options(survey: Survey) -> Iterator[Option]:
@@ -40,12 +37,11 @@ def options(survey: Survey) -> Iterator[Option]:
     for request, _, _, rejected in shortfalls:
         for entry, rejection in rejected.items():
             for change in _against(survey, request, entry, rejection):
-                changes.setdefault((change.kind, *change.details.values()), change)
+                changes.setdefault(change.what(()), change)
     yield from ((change,) for change in changes.values())
     for request in {each.request.position: each.request for each in shortfalls}.values():
-        yield _fewer(request)
-    for shortfall in shortfalls[:2]:
-        yield _releases(survey, shortfall)
+        yield _fewer(survey, request)
+    yield releases(survey)
 
 
 def _against(survey: Survey, request: Request, entry: PoolDevice, rejection: Rejection) -> Iterator[Suggestion]:
@@ -56,35 +52,37 @@ def _against(survey: Survey, request: Request, entry: PoolDevice, rejection: Rej
         yield from _rule_deletions(survey, entry.taints[index])
     if request.claim.metadata.name == UNWRITTEN:
         return
-    spec, devices, where = request.spec, request.claim.spec.devices, wording.request_text(request)
+    spec, devices, where = request.spec, request.claim.spec.devices, _request_text(survey, request)
     if cause is Cause.TAINT:
         taint = entry.taints[index]
         tolerations = (*spec.tolerations, DeviceToleration(key=taint.key, value=taint.value, effect=taint.effect))
         text = wording.taint_text(taint)
         edited = _with_request(request, tolerations=tolerations)
-        yield _edit(request, "tolerateDeviceTaint", {"taint": text}, f"tolerating {text} in {where}", edited)
+        yield _edit(survey, request, "tolerateDeviceTaint", {"taint": text}, f"tolerating {text} in {where}", edited)
     elif cause is Cause.SELECTOR:
         expression = expression_of(spec.selectors[index])
         edited = _with_request(request, selectors=(*spec.selectors[:index], *spec.selectors[index + 1 :]))
         what = f"dropping the selector {wording.shortened(expression)} from {where}"
-        yield _edit(request, "dropDeviceSelector", {"selector": expression}, what, edited)
+        yield _edit(survey, request, "dropDeviceSelector", {"selector": expression}, what, edited)
     elif cause is Cause.CONSTRAINT:
         text = wording.constraint_text(devices.constraints[index])
         edited = replace(devices, constraints=(*devices.constraints[:index], *devices.constraints[index + 1 :]))
-        what = f"dropping the constraint {text} from claim {request.claim.metadata.name}"
-        yield _edit(request, "dropDeviceConstraint", {"constraint": text}, what, edited)
+        what = f"dropping the constraint {text} from {_source_text(survey, request)}"
+        yield _edit(survey, request, "dropDeviceConstraint", {"constraint": text}, what, edited)
 
 
-def _fewer(request: Request) -> Option:
+def _fewer(survey: Survey, request: Request) -> Option:
     """Return the smaller counts of a request, the largest first."""
     if request.spec.allocation_mode == ALL or request.claim.metadata.name == UNWRITTEN:
         return ()
+    where = _request_text(survey, request)
     return tuple(
         _edit(
+            survey,
             request,
             "fewerDevices",
             {"count": str(number)},
-            f"asking for {count(number, 'device')} instead of {request.spec.count} in {wording.request_text(request)}",
+            f"asking for {count(number, 'device')} instead of {request.spec.count} in {where}",
             _with_request(request, count=number),
         )
         for number in range(min(request.spec.count, 33) - 1, 0, -1)
@@ -102,9 +100,30 @@ def _with_request(request: Request, **fields: Any) -> DeviceClaim:
     return replace(devices, requests=(*devices.requests[:index], new, *devices.requests[index + 1 :]))
 
 
-def _edit(request: Request, kind: str, details: dict[str, str], what: str, devices: DeviceClaim) -> Suggestion:
+def _template_of(survey: Survey, request: Request) -> str:
+    """Return the ResourceClaimTemplate that the request's claim was generated from, or ""."""
+    names, entries = survey.pod.claim_names, survey.pod.shape.pod.spec.resource_claims
+    own = (entry for entry in entries if names.get(entry.name) == request.claim.metadata.name)
+    return next((entry.resource_claim_template_name or "" for entry in own), "")
+
+
+def _source_text(survey: Survey, request: Request) -> str:
+    """Name the object that a user edits to change a request."""
+    template = _template_of(survey, request)
+    return f"claim template {template}" if template else f"claim {request.claim.metadata.name}"
+
+
+def _request_text(survey: Survey, request: Request) -> str:
+    return wording.request_text(request, _source_text(survey, request))
+
+
+def _edit(
+    survey: Survey, request: Request, kind: str, details: dict[str, str], what: str, devices: DeviceClaim
+) -> Suggestion:
     claim = replace(request.claim, spec=replace(request.claim.spec, devices=devices))
-    details = {"claim": claim.metadata.name, "request": request.name.partition("/")[0], **details}
+    name, _, alternative = request.name.partition("/")
+    optional = {"alternative": alternative, "template": _template_of(survey, request)}
+    details = {"claim": claim.metadata.name, "request": name, **details, **{k: v for k, v in optional.items() if v}}
     return Suggestion(kind=kind, details=details, cost=_CLAIM_COST, what=lambda _: what, objects=((CLAIMS.key, claim),))
 
 
@@ -122,32 +141,4 @@ def _rule_deletion(name: str, inactive: object) -> Suggestion:
         what=lambda _: f"deleting the DeviceTaintRule {name}",
         objects=((TAINT_RULES.key, inactive),),
         kubectl=[["delete", "devicetaintrule", name]],
-    )
-
-
-def _releases(survey: Survey, shortfall: Shortfall) -> Option:
-    """Return ever longer lists of the claims that hold the devices, or their counters."""
-    usage, objects = devices_of(survey.state).usage, survey.state.objects
-    names = {
-        use.claim: None
-        for entry, rejection in shortfall.rejected.items()
-        if rejection.cause in _OCCUPIED
-        for device, uses in usage.of(entry.pool).items()
-        if device == entry.device.name or rejection.cause is Cause.COUNTER
-        for use in uses
-        if use.stored
-    }
-    claims = [objects.get(CLAIMS.key, *name) for name in list(names)[:_MAX_RELEASED]]
-    singly = [[claim] for claim in claims]
-    return tuple(map(_release, singly + [claims[:end] for end in range(2, len(claims) + 1)]))
-
-
-def _release(claims: list[Any]) -> Suggestion:
-    keys = [f"{claim.metadata.namespace}/{claim.metadata.name}" for claim in claims]
-    return Suggestion(
-        kind="releaseClaims",
-        details={"claims": ",".join(keys)},
-        cost=_RELEASE_COST + len(keys),
-        what=lambda _: f"releasing the devices of claim{'s' if len(keys) > 1 else ''} {listed(keys)}",
-        objects=tuple((CLAIMS.key, replace(claim, status=ResourceClaimStatus())) for claim in claims),
     )

@@ -20,12 +20,13 @@ _PLAIN: Final = {
 }
 
 
-def request_text(request: Request) -> str:
-    """Return "request gpu of claim trainer", or the class for the claim of an extended resource."""
+def request_text(request: Request, source: str = "") -> str:
+    """Return "request gpu of claim trainer", or the class for an extended resource. `source` replaces the claim."""
     if request.claim.metadata.name == UNWRITTEN:
         return f"the extended resource of class {request.spec.device_class_name}"
     name, _, alternative = request.name.partition("/")
-    return f"request {name}{alternative and f' (alternative {alternative})'} of claim {request.claim.metadata.name}"
+    source = source or f"claim {request.claim.metadata.name}"
+    return f"request {name}{alternative and f' (alternative {alternative})'} of {source}"
 
 
 def rejection_text(request: Request, entry: PoolDevice, rejection: Rejection) -> str:

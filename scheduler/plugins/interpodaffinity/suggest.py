@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from scheduler.api.objects import ObjectMeta, Pod, PodAffinity, WeightedPodAffinityTerm
 from scheduler.api.selectors import EQUALS, EXISTS, IN
 from scheduler.api.topology_labels import HOSTNAME_LABEL
-from scheduler.framework.explain.removal import removal
+from scheduler.framework.explain.removal import can_remove, removal
 from scheduler.framework.explain.suggestion import Option, Suggestion
 from scheduler.framework.explain.wording import key_word, selector_text
 from scheduler.framework.names import INTER_POD_AFFINITY
@@ -151,5 +151,5 @@ def _fewer_pods(survey: Survey, term: Term) -> Iterator[Option]:
     near = [int(domain) for domain in dict.fromkeys(ids[rows].tolist()) if 0 < sums[domain] <= _MOST_PODS]
     for domain in sorted(near, key=lambda domain: int(sums[domain]))[:_DOMAINS]:
         pods = term.pods(survey, domain=domain)
-        if len(pods) == sums[domain]:
+        if len(pods) == sums[domain] and all(can_remove(pod, survey.pod) for pod in pods):
             yield (removal(pods, solves=_SOLVES),)

@@ -8,6 +8,7 @@ from scheduler.api.topology_labels import HOSTNAME_LABEL, ZONE_LABEL
 from scheduler.framework.explain.interface import FilterExplainer, NodeVariant, ScoreExplainer, ScorePair
 from scheduler.framework.explain.wording import Words
 from scheduler.framework.names import NODE_AFFINITY
+from scheduler.plugins.node_affinity.analysis import mismatches
 from scheduler.plugins.node_affinity.plugin import REASON_ENFORCED
 from scheduler.plugins.node_affinity.suggest import options, wanted_labels
 
@@ -39,14 +40,20 @@ class NodeAffinityExplainer(FilterExplainer, ScoreExplainer):
             text = f"nodeSelector {selector}" + (" and node affinity" if required else "")
         yield Words(f"does not match {text}", f"do not match {text}"), rows
 
+    def unmatched(self, survey: Survey) -> Iterator[str]:
+        """Show the nodes' values of each label that the pod requires in vain."""
+        return (one.sentence for one in mismatches(survey))
+
     def suggest(self, survey: Survey) -> Iterable[Option]:
-        """Suggest dropping a requirement or labelling a node."""
+        """Suggest correcting or dropping a requirement, or labelling a node."""
         return options(survey)
 
     def node_variants(self, survey: Survey, like: Sequence[Node], most_common: bool) -> Iterator[NodeVariant]:
         """Try a node with the labels that the pod requires."""
         del most_common
         labels = wanted_labels(survey.pod.shape.pod, like[0]) if NODE_AFFINITY in survey.codes else None
+        if labels and any(one.is_typo and one.key in labels for one in mismatches(survey)):
+            return
         if labels and labels.keys() == {ZONE_LABEL}:
             yield NodeVariant(zone=labels[ZONE_LABEL], order=0)
         elif labels and HOSTNAME_LABEL not in labels:

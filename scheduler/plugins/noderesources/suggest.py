@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from scheduler.api.quantity import milli_value, value
 from scheduler.api.requests import incoming_requests
-from scheduler.api.resource_names import CPU
+from scheduler.api.resource_names import CPU, is_extended, is_huge_pages
 from scheduler.framework.explain.suggestion import Option, Suggestion
 from scheduler.framework.explain.wording import any_of, listed, quantity, resource_word, rounded_up
 from scheduler.framework.names import NODE_RESOURCES_FIT
@@ -129,4 +129,7 @@ def _at_most(container: Container, name: str, amount: int) -> Container:
         return container
     resources = container.resources
     requests = {**resources.requests, name: quantity(name, amount)}
-    return replace(container, resources=replace(resources, requests=requests))
+    limits = resources.limits
+    if name in limits and (is_extended(name) or is_huge_pages(name)):  # Their limit must equal their request.
+        limits = {**limits, name: requests[name]}
+    return replace(container, resources=replace(resources, requests=requests, limits=limits))

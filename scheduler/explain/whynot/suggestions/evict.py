@@ -1,27 +1,27 @@
-"""Suggests evicting the least important pods that would make room, chosen as preemption would."""
+"""Suggests evicting the fewest pods that would make room, or the least important ones, as preemption would."""
 
 from __future__ import annotations
 
 import time
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-import numpy as np
 from msgspec.structs import replace
 
 from scheduler.cache.pods import PodInfo  # noqa: TC001 - a NamedTuple's annotations are looked up
 from scheduler.explain.preemption import priority_needed
-from scheduler.explain.whynot.nearest import things_missing
+from scheduler.explain.whynot.nearest import nearest_rows
 from scheduler.framework.explain.explainers import filter_explainers
 from scheduler.framework.explain.interface import FilterExplainer
-from scheduler.framework.explain.removal import COST_PER_POD, is_of_node, removal
+from scheduler.framework.explain.removal import COST_PER_POD, application_of, can_remove, is_sibling, removal
 from scheduler.framework.explain.suggestion import Option, Suggestion
+from scheduler.framework.explain.trials import fewest
 from scheduler.framework.explain.wording import listed
 from scheduler.framework.importance import by_importance, ranked
 from scheduler.framework.runtime.filtering import filter_row
 from scheduler.framework.status import Code
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Iterator, Sequence
+    from collections.abc import Callable, Iterator, Sequence
 
     from scheduler.api.objects import Pod
     from scheduler.framework.explain.survey import Survey
@@ -31,19 +31,22 @@ _POLICY_COST: Final = 18
 _REPLICA_COST: Final = 30
 _MAX_NODES: Final = 8
 _MAX_VICTIMS: Final = 5
+_MAX_ALTERNATIVES: Final = 3
 _MAX_USER_PRIORITY: Final = 1_000_000_000
 """The highest priority that a user-defined PriorityClass can have."""
 
 
 class Victims(NamedTuple):
-    """The fewest, least important pods to remove from a node.
+    """Pods to remove from a node, none of which can be spared.
 
-    Removing them satisfies the plugins in `solves`. The plugins in `left` still reject the node.
+    Removing them satisfies the plugins in `solves`. The plugins in `left` still reject the node. `preempted` says that
+    preemption would choose them.
     """
 
     pods: tuple[PodInfo, ...]
     solves: frozenset[str]
     left: frozenset[str]
+    preempted: bool = True
 
     def rank(self, pod: PodInfo) -> tuple[bool, int, int, int]:
         """Return a sort key for the disruption. Sets with replicas of the pod come last."""
@@ -60,10 +63,8 @@ def nodes_to_try(survey: Survey) -> list[str]:
     """Return the nearest misses on which evictions would leave at most one rejection."""
     if survey.refusal is not None:
         return []
-    distance = things_missing(survey)
-    order = np.argsort(distance, kind="stable")[: 4 * _MAX_NODES].tolist()
     rows = [
-        row for row in order if np.isfinite(distance[row]) and _blocked_by_pods(survey, row) and possible(survey, row)
+        row for row in nearest_rows(survey, 4 * _MAX_NODES) if _blocked_by_pods(survey, row) and possible(survey, row)
     ]
     return [survey.state.nodes.name(row) for row in rows[:_MAX_NODES]]
 
@@ -81,56 +82,98 @@ def _blocked_by_pods(survey: Survey, row: int) -> bool:
 
 
 def possible(survey: Survey, row: int) -> list[PodInfo]:
-    """Return the pods that can be removed permanently, which excludes those that belong to the node."""
-    return [
-        pod
-        for pod in survey.state.pods.on_node(survey.state.nodes.name(row))
-        if not pod.terminating and not is_of_node(pod)
-    ]
+    """Return the pods whose removal may be advised."""
+    return [pod for pod in survey.state.pods.on_node(survey.state.nodes.name(row)) if can_remove(pod, survey.pod)]
 
 
 def victims(survey: Survey, node: str) -> Iterator[Victims]:
-    """Return the pods to remove from a node; none if removal does not help or takes too many."""
+    """Yield the least important pods to remove from a node, and the fewest if those differ. Large sets are left out."""
     row = survey.state.nodes.rows.get(node)
     if row is None or survey.refusal is not None:
         return
     plugins = {status.plugin for status in survey.statuses(row)}
     left = plugins & _ignoring_pods(survey)
-    pods = _victims(survey, row, left)
-    if 0 < len(pods) <= _MAX_VICTIMS:
-        yield Victims(tuple(pods), frozenset(plugins - left), frozenset(left))
+    filters = [plugin for plugin in survey.cycle.filters if plugin.name not in left]
+
+    def fits() -> bool:
+        return filter_row(survey.cycle, filters, row) is None
+
+    pods = [one.pod for one in by_importance(ranked(possible(survey, row), time.time()))]
+    unimportant = _victims(survey, pods, fits)
+    if 0 < len(unimportant) <= _MAX_VICTIMS:
+        yield Victims(tuple(unimportant), frozenset(plugins - left), frozenset(left))
+    if len(few := _fewest_victims(survey, pods, unimportant, fits)) < min(len(unimportant), _MAX_VICTIMS + 1):
+        yield Victims(tuple(few), frozenset(plugins - left), frozenset(left), preempted=False)
 
 
-def _victims(survey: Survey, row: int, left: Collection[str]) -> list[PodInfo]:
-    """Remove all pods, then restore them by importance while the pod still fits (SelectVictimsOnNode)."""
-    cycle = survey.cycle
-    filters = [plugin for plugin in cycle.filters if plugin.name not in left]
+def _victims(survey: Survey, pods: Sequence[PodInfo], fits: Callable[[], bool]) -> list[PodInfo]:
+    """Remove all the pods, then restore them in order while the pod still fits (SelectVictimsOnNode)."""
     with survey.state.what_if() as trial:
-        pods = possible(survey, row)
         for pod in pods:
             trial.remove(pod)
-        if filter_row(cycle, filters, row) is not None:
+        if not fits():
             return []
         removed = []
-        for one in by_importance(ranked(pods, time.time())):
-            trial.restore(one.pod)
-            if filter_row(cycle, filters, row) is not None:
-                trial.remove(one.pod)
-                removed.append(one.pod)
+        for pod in pods:
+            trial.restore(pod)
+            if not fits():
+                trial.remove(pod)
+                removed.append(pod)
         return removed
 
 
+def _fewest_victims(
+    survey: Survey, pods: Sequence[PodInfo], known: Sequence[PodInfo], fits: Callable[[], bool]
+) -> Sequence[PodInfo]:
+    """Return a set of victims that is smaller than `known`, without system pods, or else `known`."""
+    if len(known) < 2:
+        return known
+    wanted = survey.pod.usage.requests
+
+    def size(pod: PodInfo) -> float:
+        return sum(min(pod.usage.requests.get(name, 0) / amount, 1) for name, amount in wanted.items() if amount)
+
+    def is_enough(some: Sequence[PodInfo]) -> bool:
+        with survey.state.what_if() as trial:
+            for pod in some:
+                trial.remove(pod)
+            return fits()
+
+    smallest_first = sorted((pod for pod in pods if pod.priority <= _MAX_USER_PRIORITY), key=size)
+    large = _victims(survey, smallest_first, fits)
+    return fewest(smallest_first[::-1], min(known, large or known, key=len), is_enough)
+
+
 def options(survey: Survey, found: Sequence[Victims]) -> Iterator[Option]:
-    """Suggest the cheapest eviction for each set of remaining rejections, and ways to trigger preemption."""
+    """For each set of remaining rejections, suggest the smallest and the least disruptive eviction, and preemption."""
     pod = survey.pod
-    best: dict[frozenset[str], Victims] = {}
+    by_left: dict[frozenset[str], list[Victims]] = {}
     for one in sorted(found, key=lambda one: one.rank(pod)):
-        best.setdefault(one.left, one)
-    for one in best.values():
-        change = removal(one.pods, solves=one.solves)
-        yield (replace(change, cost=change.cost + _REPLICA_COST) if one.alike(pod) else change,)
-        if not one.left and not one.alike(pod):
-            yield from ((change,) for change in _by_priority(survey, one.pods, one.solves))
+        by_left.setdefault(one.left, []).append(one)
+    for ranking in by_left.values():
+        by_count = sorted(ranking, key=lambda one: (one.alike(pod), len(one.pods)))
+        for order in (by_count, ranking) if by_count[0] is not ranking[0] else (ranking,):
+            yield tuple(_removal(pod, one) for one in order[:_MAX_ALTERNATIVES])
+    preempted = next((one for one in by_left.get(frozenset(), ()) if one.preempted), None)
+    if preempted is not None and not preempted.alike(pod) and not _may_preempt_siblings(survey):
+        yield from ((change,) for change in _by_priority(survey, preempted.pods, preempted.solves))
+
+
+def _removal(pod: PodInfo, one: Victims) -> Suggestion:
+    change = removal(one.pods, solves=one.solves)
+    return replace(change, cost=change.cost + _REPLICA_COST) if one.alike(pod) else change
+
+
+def _may_preempt_siblings(survey: Survey) -> bool:
+    """Return whether the pod's application runs where preemption can help. With a higher priority, it evicts itself."""
+    if application_of(survey.pod) is None:
+        return False
+    state = survey.state
+    return any(
+        all(status.code is Code.UNSCHEDULABLE for status in survey.statuses(row))
+        for row in nearest_rows(survey)
+        if any(is_sibling(survey.pod, other) for other in state.pods.on_node(state.nodes.name(row)))
+    )
 
 
 def _by_priority(survey: Survey, pods: Sequence[PodInfo], solves: frozenset[str]) -> Iterator[Suggestion]:

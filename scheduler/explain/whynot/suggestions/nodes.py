@@ -15,6 +15,7 @@ from scheduler.explain.whynot.suggestions import daemons
 from scheduler.framework.explain.explainers import attributed, checked, collect, filter_explainers, isolated
 from scheduler.framework.explain.interface import ANOTHER_ZONE, FilterExplainer
 from scheduler.framework.explain.node_health import is_healthy, made_healthy
+from scheduler.framework.explain.node_labels import POOLS
 from scheduler.framework.explain.suggestion import Option, Suggestion
 from scheduler.framework.explain.volumes.analysis import ZONES
 from scheduler.framework.explain.wording import listed, resource_word
@@ -29,17 +30,6 @@ _COST: Final = 60
 _VARIANT_COST: Final = 5
 _MAX_TEMPLATES: Final = 12
 _HASH_MULTIPLIER: Final = np.int64(6_364_136_223_846_793_005)
-POOLS: Final = (
-    "cloud.google.com/gke-nodepool",
-    "eks.amazonaws.com/nodegroup",
-    "karpenter.sh/nodepool",
-    "kubernetes.azure.com/agentpool",
-    "agentpool",
-    "nodepool",
-    "node-pool",
-    "pool",
-)
-"""The labels that cloud providers and autoscalers use to name a node's pool."""
 _INSTANCE_TYPE_LABELS: Final = ("node.kubernetes.io/instance-type", "beta.kubernetes.io/instance-type")
 
 
@@ -142,15 +132,31 @@ def copy_of(change: Suggestion, index: int) -> Suggestion:
     return change.another(index)
 
 
+def several(change: Suggestion, number: int) -> Suggestion:
+    """Restate an addNode suggestion for several nodes. Its edits stay those of one node."""
+    if number == 1:
+        return change
+    return replace(
+        change,
+        details={**change.details, "count": str(number)},
+        cost=change.cost + number - 1,
+        what=lambda nodes: change.what(nodes).replace("one more node", f"{number} more nodes", 1),
+    )
+
+
 def _merged(kind: str, changes: Sequence[Suggestion]) -> Suggestion:
-    """Merge suggestions that differ only in their zone."""
-    zones = sorted({change.details["zone"] for change in changes if "zone" in change.details})
-    if len(zones) < 2:
-        return changes[0]
-    details = {**changes[0].details, "zone": ",".join(zones)}
+    """Merge the suggestions that need the fewest nodes, and differ only in their zone."""
+    first = min(changes, key=lambda change: change.cost)
+    models = {
+        one.details["zone"]: one.details["like"] for one in changes if "zone" in one.details and one.cost == first.cost
+    }
+    if len(models) < 2:
+        return first
+    zones = sorted(models)
+    details = {**first.details, "zone": ",".join(zones), "likeByZone": ",".join(models[zone] for zone in zones)}
     words = f"one more node like {kind} in {listed([zone_text(zone) for zone in zones], word='or')}"
-    merged: Suggestion = replace(changes[0], details=details, what=lambda _: words)
-    return merged
+    merged = replace(first, details=details, what=lambda _: words)
+    return replace(several(merged, int(details.get("count", 1))), cost=first.cost)
 
 
 def zone_text(zone: str) -> str:

@@ -47,13 +47,13 @@ def options(survey: Survey) -> Iterator[Option]:
     objects = survey.state.objects
     missing = [one.name for one in claims_of(survey) if one.claim is None and not one.ephemeral]
     if missing:
-        default = _default_class(objects)
+        default, namespace = _default_class(objects), survey.pod.namespace
+        made = [_claim(survey, name, default.metadata.name if default else "") for name in missing]
         if default is not None and default.volume_binding_mode == WAIT_FOR_FIRST_CONSUMER:
-            made = [_claim(survey, name, default.metadata.name) for name in missing]
-            objects_made = [("PersistentVolumeClaim", claim) for claim in made]
-            yield (_create("creating", missing, survey.pod.namespace, objects_made),)
-        bound = [pair for name in missing for pair in _bound(_claim(survey, name, ""), objects)]
-        yield (_create("creating and binding", missing, survey.pod.namespace, bound),)
+            yield (_create("creating", missing, namespace, [("PersistentVolumeClaim", claim) for claim in made]),)
+        pairs = [pair for claim in made for pair in _bound(claim, objects)]
+        bound = _create("creating and binding", missing, namespace, pairs)
+        yield (replace(bound, details={**bound.details, "bound": "true"}),)
         return
     unbound = [one.claim for one in claims_of(survey) if one.claim and _should_be_bound(one.claim, objects)]
     if unbound:

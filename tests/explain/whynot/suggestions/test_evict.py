@@ -131,3 +131,17 @@ class TestPriority:
     @pytest.mark.parametrize("priority", [1_000_000_000, 2_000_001_000])
     def test_suggests_no_priority_above_system_priorities(self, priority: int) -> None:
         assert helps(self.KINDS, NEW, [small("a")], there("x", cpu="2", priority=priority)) == []
+
+
+def test_the_fewest_pods_come_first_and_the_least_important_second() -> None:
+    small = [pod(f"small-{index}").uid(f"small-{index}").on("a").cpu("1") for index in range(4)]
+    large = pod("large").uid("large").on("a").cpu("4").priority(5)
+    helps = Cluster([node("a").capacity(cpu="8")], [*small, large]).why_not(pod("p").cpu("3")).helps
+    assert [one.change["pods"].count(",") + 1 for one in helps if one.kind == "removePods"] == [1, 3]
+
+
+def test_one_pod_is_found_where_preemption_would_take_seven() -> None:
+    large = pod("large").uid("large").on("a").cpu("7").priority(5)
+    small = [pod(f"small-{index}").uid(f"small-{index}").on("a").cpu("1") for index in range(7)]
+    helps = Cluster([node("a").capacity(cpu="14")], [large, *small]).why_not(pod("p").cpu("7")).helps
+    assert [one.change["pods"] for one in helps if one.kind == "removePods"] == ["default/large"]

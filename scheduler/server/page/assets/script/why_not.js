@@ -9,7 +9,7 @@ import { commands, names, nodeLink, notice, podLink, table } from "./parts.js";
 export function whyNot(view) {
   return [
     el("p.sentence", {}, view.sentence),
-    (view.facts ?? []).map((fact) => el("p", {}, fact)),
+    [...(view.unmatched ?? []), ...(view.facts ?? [])].map((fact) => el("p", {}, fact)),
     helps(view),
     nearest(view.nearest),
     (view.spread ?? []).map(spread),
@@ -74,10 +74,12 @@ function helps({ helps = [], tried = 0 }) {
   if (helps.length === 0) {
     return tried > 0 ? notice(`${plural(tried, "change")} tried; none of them alone would let it be placed.`) : null;
   }
+  const anySimulated = helps.some((help) => help.simulated);
   const items = helps.map((help) => {
+    const sentence = anySimulated && !help.simulated ? `${help.sentence} (not simulated)` : help.sentence;
     const opens = help.opens > 0 ? el("span.opens", {}, `opens ${plural(help.opens, "node")}`) : null;
     const where = (help.nodes ?? []).length > 0 ? el("div.small", {}, names(help.nodes, nodeLink, 4)) : null;
-    return el("li", {}, el("div.help-line", {}, el("span", {}, help.sentence), opens), where, commands(help));
+    return el("li", {}, el("div.help-line", {}, el("span", {}, sentence), opens), where, commands(help));
   });
   return [el("h3", {}, "What would help"), el("ul.helps", {}, items)];
 }
