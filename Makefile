@@ -31,7 +31,7 @@ endif
 .DEFAULT_GOAL := help
 .PHONY: help run venv dev test check lint format types contracts unit conformance e2e tools cluster cluster-down kind \
 	bench bench-micro bench-previous sessions coverage lock manifests krew image clean \
-	test-all test-older prerequisites smoke chaos fuzz kind-down workloads outcomes gangs e2e-long node
+	test-all test-older prerequisites smoke chaos fuzz kind-down workloads outcomes gangs e2e-long node advice
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "; print "usage: make TARGET [NAME=VALUE ...]\n"} \
@@ -133,6 +133,9 @@ workloads: $(VENV)/.dev ## SETS=300 generated sets of workloads: simulated pods 
 
 outcomes: $(VENV)/.dev ## SCENARIOS=200 generated changes: simulated end state and verdict against a real control plane
 	$(BIN)/python -m e2e.outcomes --scenarios $(SCENARIOS) --seed $(SEED)
+
+advice: $(VENV)/.dev ## N=2000 generated cases (SEED=1): each suggestion, applied to the input, must place its pod
+	$(BIN)/python -m tests.advice -n $(N) --seed $(SEED) --parallel $(PARALLEL)
 
 gangs: $(VENV)/.dev ## Berth through all gang scenarios recorded with kube-scheduler
 	$(BIN)/python -m e2e.gangs check

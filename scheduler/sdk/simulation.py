@@ -15,6 +15,7 @@ from scheduler.config.features import FeatureGates
 from scheduler.config.load import load_config
 from scheduler.config.types import API_VERSION, KIND
 from scheduler.cycle.self_check import check
+from scheduler.simulate.advice.reruns import Reruns
 from scheduler.simulate.devices.allocated import with_devices
 from scheduler.simulate.inputs.declared import extra_kinds
 from scheduler.simulate.inputs.ignored_groups import ignored_groups
@@ -88,25 +89,20 @@ def simulate(
         build = _with_volcano(inputs, kinds, os.fspath(volcano_conf), volcano_scheduler_name)
     if warning := ignored_groups(inputs, inputs.objects, None if volcano_conf is None else volcano_scheduler_name):
         warnings.warn(warning, stacklevel=2)
-    world = World(inputs.objects, inputs.workloads.values(), now=time.time())
+    given = partial(World, inputs.objects, inputs.workloads.values(), now=time.time())
+    world = given()
     try:
         make_missing_pods(world)
     except ChangeError as exc:
         raise ManifestError(str(exc)) from exc
 
+    def simulation_of(world: World, **options: Any) -> Simulation:
+        shared = {"registry": registry, "gates": gates, "source": source, "seed": seed, "world": world}
+        return build(world.objects(), loaded, takes_all=len(loaded.profiles) == 1, **shared, **options)
+
     async def run() -> SimulationResult:
-        simulation = build(
-            world.objects(),
-            loaded,
-            registry=registry,
-            gates=gates,
-            source=source,
-            takes_all=len(loaded.profiles) == 1,
-            details=True,
-            seed=seed,
-            world=world,
-            checked=check if self_check else None,
-        )
+        simulation = simulation_of(world, details=True, checked=check if self_check else None)
+        simulation.reruns = Reruns(world, given, make_missing_pods, simulation_of)
         decisions = with_devices(simulation.cluster, await simulation.run())
         result = SimulationResult({decision.pod: decision for decision in decisions})
         result.workloads = tuple(simulation.workloads())

@@ -4,52 +4,99 @@ from __future__ import annotations
 
 import re
 import shlex
-from typing import TYPE_CHECKING, Final
+from itertools import islice
+from typing import TYPE_CHECKING, Final, NamedTuple
 
+import msgspec
 from msgspec.structs import replace
 
 from scheduler.api.owners import controller_of
+from scheduler.explain.views import WhyNot
 from scheduler.explain.whynot import explain
+from scheduler.framework.explain.removal import application_of
 from scheduler.framework.names import GANG_SCHEDULING
+from scheduler.simulate.advice.confirmation import NOT_SIMULATED, Confirmation
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterable
 
     from scheduler.cache.pods import PodInfo
+    from scheduler.client.memory import MemoryCluster
     from scheduler.cycle.scheduler import Scheduler
-    from scheduler.explain.views import Help, WhyNot
+    from scheduler.explain.views import Help
+    from scheduler.simulate.advice.reruns import Reruns
     from scheduler.simulate.decisions import PodDecision
 
 _MAX_EXPLANATIONS: Final = 100
 _WORK_BUDGET: Final = 50_000
 """The limit on explanations times nodes, which bounds the run time. `_MIN_EXPLANATIONS` are always allowed."""
 _MIN_EXPLANATIONS: Final = 5
+_MAX_REPEATED: Final = 20
+"""The most explanations for pods that the suggestions of an equivalent pod do not place."""
 _NAME: Final = re.compile(r"[a-z0-9][a-z0-9.-]*")
 
 
-def with_reasons(scheduler: Scheduler, decisions: Iterable[PodDecision]) -> list[PodDecision]:
+class _Explained(NamedTuple):
+    """The explanation of one pod, and the confirmation of its suggestions if there were reruns."""
+
+    pod: PodInfo
+    answer: WhyNot | None
+    confirmation: Confirmation | None = None
+
+    def holds_for(self, pod: PodInfo) -> bool:
+        return self.confirmation is None or self.confirmation.holds_for(pod)
+
+
+def with_reasons(
+    scheduler: Scheduler,
+    decisions: Iterable[PodDecision],
+    reruns: Reruns | None = None,
+    cluster: MemoryCluster | None = None,
+) -> list[PodDecision]:
     """Return the decisions, adding explanations and suggestions for pending pods based on the final state.
 
-    Equivalent pods share one explanation, computed once.
+    With `reruns` and the simulation's `cluster`, another simulation verifies each suggestion. Equivalent pods share an
+    explanation, as long as its suggestions place them too.
     """
     limit = min(_MAX_EXPLANATIONS, max(_MIN_EXPLANATIONS, _WORK_BUDGET // max(len(scheduler.state.nodes), 1)))
-    known: dict[Hashable, tuple[str, WhyNot | None]] = {}
-    explained = []
-    for decision in decisions:
-        pod = _pending(scheduler, decision)
-        if pod is None:
-            explained.append(decision)
-            continue
-        key = _equivalence_key(scheduler, pod)
-        if key not in known and len(known) < limit:
-            known[key] = pod.name, explain(scheduler.state, scheduler.profiles[pod.scheduler_name], pod)
-        name, answer = known.get(key, ("", None))
-        if answer is not None:
-            helps = tuple(_retargeted(one, name, pod) for one in answer.helps)
-            rest = answer.sentence.removeprefix(name).replace(f" {pod.namespace}/{name} ", f" {pod.key} ")
-            answer = replace(answer, helps=helps, sentence=pod.name + rest)
-        explained.append(replace(decision, why_not=answer))
-    return explained
+    decisions = list(decisions)
+    classes: dict[Hashable, list[PodInfo]] = {}
+    for pod in filter(None, (_pending(scheduler, decision) for decision in decisions)):
+        classes.setdefault(_equivalence_key(scheduler, pod), []).append(pod)
+
+    def explained(pod: PodInfo, alike: list[PodInfo]) -> _Explained:
+        profile = scheduler.profiles[pod.scheduler_name]
+        if reruns is None or cluster is None:
+            return _Explained(pod, explain(scheduler.state, profile, pod))
+        confirmation = Confirmation(reruns, cluster, scheduler.state, pod, alike)
+        answer = explain(scheduler.state, profile, pod, confirm=confirmation)
+        return _Explained(pod, answer and confirmation.annotated(answer), confirmation)
+
+    # Every class gets an explanation before any gets a second one, since the reruns are limited.
+    firsts = [(pods, explained(pods[0], pods)) for pods in islice(classes.values(), limit)]
+    spare = min(limit, _MAX_REPEATED)
+    answers: dict[str, WhyNot | None] = {}
+    for pods, latest in firsts:
+        for position, pod in enumerate(pods):
+            if spare and not latest.holds_for(pod):
+                spare, latest = spare - 1, explained(pod, pods[position:])
+            answers[pod.key] = _adapted(latest, pod)
+    return [replace(one, why_not=answers[one.pod]) if one.pod in answers else one for one in decisions]
+
+
+def _adapted(explained: _Explained, pod: PodInfo) -> WhyNot | None:
+    """Return an explanation with the names of an equivalent pod and of its claims."""
+    answer, name = explained.answer, explained.pod.name
+    if answer is None:
+        return None
+    if not explained.holds_for(pod):
+        helps = tuple(replace(one, simulated=False) for one in answer.helps)
+        answer = replace(answer, helps=helps, not_tried=tuple(dict.fromkeys((*answer.not_tried, NOT_SIMULATED))))
+    for entry, old in explained.pod.claim_names.items():
+        if old and (new := pod.claim_names.get(entry)) and new != old and _NAME.fullmatch(old + new):
+            answer = msgspec.json.decode(msgspec.json.encode(answer).replace(old.encode(), new.encode()), type=WhyNot)
+    rest = answer.sentence.removeprefix(name).replace(f" {pod.namespace}/{name} ", f" {pod.key} ")
+    return replace(answer, helps=tuple(_retargeted(one, name, pod) for one in answer.helps), sentence=pod.name + rest)
 
 
 def _retargeted(suggestion: Help, explained: str, pod: PodInfo) -> Help:
@@ -71,7 +118,8 @@ def _equivalence_key(scheduler: Scheduler, pod: PodInfo) -> Hashable:
     nominated = pod.nominated_node_name or scheduler.state.nominations.node_of(pod.uid)
     own = pod.uid if nominated else ""
     shape = scheduler.profiles[pod.scheduler_name].filtered_as(pod.shape)
-    return shape, pod.namespace, pod.scheduler_name, pod.priority, pod.preemption_policy, pod.gates, pod.group, own
+    owner = pod.namespace, application_of(pod)
+    return shape, owner, pod.scheduler_name, pod.priority, pod.preemption_policy, pod.gates, pod.group, own
 
 
 def _pending(scheduler: Scheduler, decision: PodDecision) -> PodInfo | None:

@@ -49,6 +49,7 @@ if TYPE_CHECKING:
     from scheduler.cycle.scheduler import DecisionHook, Scheduler
     from scheduler.framework.handle import Factory
     from scheduler.queue.entry import QueuedPod
+    from scheduler.simulate.advice.reruns import Reruns
     from scheduler.simulate.group_report import GroupReport
 
 
@@ -102,6 +103,8 @@ class Simulation:
         self._has_controllers = world is not None
         self._world = world or World(())
         self._held = HeldPods(self._world, self.cluster)
+        self.reruns: Reruns | None = None
+        """Set it before `run` to have each suggestion verified by another simulation."""
         self.volcano: GroupReport | None = None
         """The outcome of the Volcano profile after `run`, if there is one."""
         self.scheduler = self._assemble(
@@ -192,7 +195,7 @@ class Simulation:
         self.all_findings = list(dict.fromkeys([*initial, *self.findings]))
         failed = {finding.subject for finding in self.all_findings if finding.is_failure}
         decisions = fates.decisions(self._decisions, others, failed)
-        return with_reasons(self.scheduler, decisions) if self._details else decisions
+        return with_reasons(self.scheduler, decisions, self.reruns, cluster) if self._details else decisions
 
     def workloads(self) -> list[WorkloadOutcome]:
         """Return the desired and available pods of each workload. Call `run` first."""

@@ -64,7 +64,7 @@ class Checks:
         self._victims += [each.pod for each in groups.evictions] if groups else []
 
     def extend(self, findings: Sequence[Finding]) -> None:
-        """Add findings on the copies of `--fill`, which do not count as pending."""
+        """Add findings that do not count as pending, such as those on the copies of `--fill`."""
         self._sides[-1] += findings
 
     def status(self, *, moved: bool = False) -> int:

@@ -149,6 +149,7 @@ def _run_placement(
     from scheduler.cli.simulate.findings import input_notes
     from scheduler.cli.simulate.output import OUTPUTS, STRUCTURED, WITHOUT_SCORES, Outcome
     from scheduler.cli.suggested_commands import for_selected_cluster
+    from scheduler.simulate.advice.strategies import strategy_notes
     from scheduler.simulate.devices.allocated import with_devices
     from scheduler.simulate.expectation import differences, read_expectation
 
@@ -161,11 +162,13 @@ def _run_placement(
         details=namespace.output not in WITHOUT_SCORES,
         observe=report.add if report is not None else None,
     )
+    simulation.reruns = reruns = setting.reruns(world, configs[0])
     run = simulation.run(lambda done, total: progress("scheduling", done, total))
     decisions: Sequence[PodDecision] = [
         replace(decision, why_not=for_selected_cluster(decision.why_not, namespace)) for decision in asyncio.run(run)
     ]
     checks.add(world, simulation, decisions)
+    checks.extend(list(strategy_notes(simulation.all_findings, reruns)))
     if namespace.output != "table":
         decisions = with_devices(simulation.cluster, decisions)
     workloads = simulation.workloads() if namespace.output in (*STRUCTURED, "html") else None

@@ -230,6 +230,13 @@ def _add_output(group: argparse._ArgumentGroup) -> None:
         "per-node scores and reasons), html (web UI in one file)",
     )
     group.add_argument(
+        "--max-reruns",
+        type=whole(least=0),
+        default=None,
+        metavar="N",
+        help="simulate at most N more times to verify suggestions (default: up to 600, fewer for a large input)",
+    )
+    group.add_argument(
         "--fail-on",
         action="append",
         default=[],

@@ -184,17 +184,24 @@ def read_declared(namespace: argparse.Namespace, manifests: Manifests, kinds: Se
         manifests.findings += missing_runtime_classes(manifests)
 
 
-def base_world(manifests: Manifests) -> tuple[World, list[str]]:
-    """Return the world before any what-if change, with the workloads' missing pods created, and notes on those."""
-    from scheduler.simulate.admission import AdmissionError
-    from scheduler.simulate.inputs.manifests import ManifestError
-    from scheduler.simulate.whatif.scale import make_missing_pods
+def input_world(manifests: Manifests) -> World:
+    """Return a world of the input, before admission and controllers."""
     from scheduler.simulate.whatif.scale_described import DescribedObjects
     from scheduler.simulate.world import World
 
     world = World(manifests.objects, manifests.workloads.values(), now=time.time())
     described = world.index(DescribedObjects)
     described.inventory, described.decode = manifests.custom, manifests.decode_generated
+    return world
+
+
+def base_world(manifests: Manifests) -> tuple[World, list[str]]:
+    """Return the world before any what-if change, with the workloads' missing pods created, and notes on those."""
+    from scheduler.simulate.admission import AdmissionError
+    from scheduler.simulate.inputs.manifests import ManifestError
+    from scheduler.simulate.whatif.scale import make_missing_pods
+
+    world = input_world(manifests)
     try:
         return world, make_missing_pods(world)
     except AdmissionError as exc:
@@ -206,15 +213,22 @@ def changed_world(namespace: argparse.Namespace, manifests: Manifests) -> tuple[
     """Return the world with the what-if changes applied, and a description of each. Raises ChangeError."""
     world, notes = base_world(manifests)
     manifests.notes += notes
-    descriptions = [
+    replaced = [
         f"{count} object{'' if count == 1 else 's'} replaced by {source}"
         for source, count in manifests.replaced.items()
     ]
+    changes = apply_changes(namespace, manifests, world)
+    return world, [*replaced, *changes, *(f"set {text}" for text in namespace.settings)]
+
+
+def apply_changes(namespace: argparse.Namespace, manifests: Manifests, world: World) -> list[str]:
+    """Apply the what-if flags to a world, and return a description of each. Raises ChangeError."""
+    descriptions = []
     for flag, value in namespace.changes:
         if flag == "--scale" and namespace.namespace and value.count("/") == 1:
             value = value.replace("/", f"/{namespace.namespace}/")
         descriptions.append(_change(flag, value, manifests).apply(world))
-    return world, [*descriptions, *(f"set {text}" for text in namespace.settings)]
+    return descriptions
 
 
 def _change(flag: str, value: str, manifests: Manifests) -> Change:

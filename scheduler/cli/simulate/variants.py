@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from scheduler.cli.simulate.inputs import Given, base_world, read_config
+from scheduler.cli.simulate.inputs import Given, apply_changes, base_world, input_world, read_config
 
 if TYPE_CHECKING:
     import argparse
@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from scheduler.config.features import FeatureGates
     from scheduler.cycle.scheduler import DecisionHook
     from scheduler.framework.handle import Factory
+    from scheduler.simulate.advice.reruns import Reruns
     from scheduler.simulate.inputs.manifests import Manifests
     from scheduler.simulate.simulation import Simulation
     from scheduler.simulate.world import World
@@ -78,6 +79,18 @@ class Setting(msgspec.Struct, frozen=True):
             raise ManifestError(f"{self.manifests.place_of(exc.pod) or 'cluster'}: {exc}") from exc
         tune_for_batch(simulation.scheduler)
         return simulation
+
+    def reruns(self, world: World, given: Given) -> Reruns:
+        """Return the means to simulate `world` again with a changed input."""
+        from scheduler.simulate.advice.reruns import Reruns
+        from scheduler.simulate.whatif.scale import make_missing_pods
+
+        def prepare(edited: World) -> None:
+            make_missing_pods(edited)
+            apply_changes(self.namespace, self.manifests, edited)
+
+        simulate = partial(msgspec.structs.replace(self, self_check_failures=[]).of_world, given=given)
+        return Reruns(world, partial(input_world, self.manifests), prepare, simulate, self.namespace.max_reruns)
 
     def configs(self) -> list[Given]:
         """Return one configuration, or two to compare. Raises ConfigError and ManifestError."""

@@ -40,11 +40,14 @@ UNSCHEDULABLE: Final = "node.kubernetes.io/unschedulable"
 class AddNodes(msgspec.Struct, frozen=True):
     """Adds `count` copies of the node `like`, each with that node's DaemonSet pods and static pods.
 
-    The new nodes have no other pods, no condition taints and no images, and are not cordoned.
+    The new nodes have no other pods, no condition taints and no images, and are not cordoned. `labels` and
+    `allocatable` replace those of `like` key by key.
     """
 
     count: int
     like: str
+    labels: dict[str, str] = {}
+    allocatable: dict[str, str] = {}
 
     def apply(self, world: World) -> str:
         """Add the nodes after the existing ones."""
@@ -58,7 +61,12 @@ class AddNodes(msgspec.Struct, frozen=True):
             raise ChangeError(problem)
         world.added_nodes += self.count
         stem = f"{node.metadata.name}-new"
-        added = [_new_node(node, world.free_name(Node, "", stem), world.uid()) for _ in range(self.count)]
+        model = replace(
+            node,
+            metadata=replace(node.metadata, labels={**node.metadata.labels, **self.labels}),
+            status=replace(node.status, allocatable={**node.status.allocatable, **self.allocatable}),
+        )
+        added = [_new_node(model, world.free_name(Node, "", stem), world.uid()) for _ in range(self.count)]
         for each in added:
             world.put(each)
         add_node_storage(world, node, added)

@@ -1,0 +1,1 @@
+"""Verifies suggestions by running the simulation again on a changed input."""

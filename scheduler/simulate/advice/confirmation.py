@@ -1,0 +1,207 @@
+"""Confirms a pod's suggestions in reruns, and enlarges those that other pods or controllers would defeat."""
+
+from __future__ import annotations
+
+from collections import Counter
+from functools import reduce
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+
+from scheduler.client.kinds import PODS
+from scheduler.explain.whynot.report import ungated
+from scheduler.explain.whynot.suggestions import rollouts
+from scheduler.explain.whynot.suggestions.nodes import several
+from scheduler.explain.whynot.verifier import predicted
+from scheduler.framework.explain.removal import REMOVALS, Application, is_sibling
+from scheduler.framework.explain.suggestion import both
+from scheduler.framework.explain.wording import listed, nothing
+from scheduler.simulate.advice.edits import NotInInputError, edits_of, source_of
+from scheduler.simulate.advice.reruns import LimitError, smallest
+from scheduler.simulate.controllers.ownership import Ownership
+from scheduler.simulate.controllers.reconcile import controller_for
+from scheduler.simulate.whatif.scale import KINDS
+from scheduler.simulate.workloads import DEPLOYMENT
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from scheduler.api.objects import Pod
+    from scheduler.cache.pods import PodInfo
+    from scheduler.cache.state import ClusterState
+    from scheduler.client.memory import MemoryCluster
+    from scheduler.explain.views import WhyNot
+    from scheduler.framework.explain.suggestion import Suggestion
+    from scheduler.simulate.advice.reruns import Outcome, Reruns
+    from scheduler.simulate.workloads import Workload
+
+_MAX_NEW_NODES: Final = 1000
+_MAX_REFUTATIONS: Final = 2
+NOT_SIMULATED: Final = "suggestions that were not simulated only pass the filters: other pods may take the room"
+
+
+class Confirmation:
+    """The `Verifier.confirm` of one pod that a simulation left pending in `cluster` and `state`.
+
+    `alike` are the pending pods with the same explanation, which further nodes should have room for too.
+    """
+
+    def __init__(
+        self, reruns: Reruns, cluster: MemoryCluster, state: ClusterState, pod: PodInfo, alike: Sequence[PodInfo]
+    ) -> None:
+        self._reruns, self._cluster, self._state = reruns, cluster, state
+        self._pod, self._alike = pod, alike
+        workload = self._workload_of(pod)
+        self._title = "" if workload is None else workload.title
+        self._confirming: list[Outcome] = []
+        self._refutations: list[str] = []
+        self._at_limit = False
+
+    def __call__(self, change: Suggestion, nodes: list[str]) -> Suggestion | None:
+        """Return the smallest form of a change that places the pod in a rerun, or None if none does."""
+        try:
+            return self._confirmed(change, nodes)
+        except (LimitError, NotInInputError) as exc:
+            self._at_limit |= isinstance(exc, LimitError)
+            return predicted(change, self._pod)
+
+    def holds_for(self, pod: PodInfo) -> bool:
+        """Return whether every confirmed change also places an equivalent pod."""
+        return all(outcome.places(pod.key, self._title) for outcome in self._confirming)
+
+    def annotated(self, answer: WhyNot) -> WhyNot:
+        """Return the explanation with the changes that reruns refuted, and a note on those that were not rerun."""
+        notes = []
+        if not all(one.simulated for one in answer.helps):
+            limit = f"; --max-reruns is {self._reruns.limit}" if self._at_limit else ""
+            notes.append(NOT_SIMULATED + limit)
+        facts = (*answer.facts, *list(dict.fromkeys(self._refutations))[:_MAX_REFUTATIONS])
+        return replace(answer, facts=facts, not_tried=(*answer.not_tried, *notes))
+
+    def _confirmed(self, change: Suggestion, nodes: list[str]) -> Suggestion | None:
+        if not all(map(self._has_subject, change.singles)):
+            return None
+
+        def places(size: int, pods: Sequence[PodInfo] = (self._pod,)) -> bool:
+            outcome = self._outcome(self._sized(change, size), nodes)
+            return outcome is not None and all(outcome.places(pod.key, self._title) for pod in pods)
+
+        largest = max(map(self._largest, change.singles))
+        size = None
+        if change.kind == "addNode" and not places(1):
+            size = smallest(largest, lambda size: places(size, self._alike))
+        size = size or smallest(largest, places)
+        stated = self._sized(change, size or 1)
+        outcome = self._outcome(stated, nodes)
+        if outcome is None or stated is None or (change.evicts and self._evicts_siblings(outcome)):
+            return None
+        if size is None:
+            self._note_takers(stated, nodes, outcome)
+            return None
+        self._confirming.append(outcome)
+        return replace(stated, simulated=True)
+
+    def _outcome(self, change: Suggestion | None, nodes: list[str]) -> Outcome | None:
+        if change is None:
+            return None
+        singles = (*change.singles, *([ungated(self._pod)] if self._pod.gates else []))
+        edited = (self._title or self._pod.key) if any(one.pod for one in singles) else ""
+        places = (*change.nodes, *(pod.node_name for pod in change.come if not change.new))
+        key = change.kind, change.what(nodes), tuple(change.details.items()), places, edited
+        return self._reruns.outcome(key, edits_of(singles, self._object(self._pod), self._reruns, self._cluster))
+
+    def _largest(self, change: Suggestion) -> int:
+        """Return the number of sizes that a single change comes in."""
+        if change.kind == "addNode":
+            rolling = sum(workload.replicas for workload in self._reruns.world.rollouts.values())
+            pending = sum(not pod.spec.node_name for pod in self._reruns.world.pods.values())
+            return min(max(pending + rolling, len(self._alike)), _MAX_NEW_NODES)
+        if change.kind == rollouts.MAX_UNAVAILABLE:
+            return most_unavailable(self._rolling())
+        return 2 if change.kind in REMOVALS else 1
+
+    def _sized(self, change: Suggestion, size: int) -> Suggestion | None:
+        """Return a change in one of its sizes, or None if a user could not make it."""
+        singles = [self._single(one, min(size, self._largest(one))) for one in change.singles]
+        return None if None in singles else reduce(both, filter(None, singles))
+
+    def _single(self, change: Suggestion, size: int) -> Suggestion | None:
+        if change.kind == "addNode":
+            return several(change, size)
+        if change.kind == rollouts.MAX_UNAVAILABLE:
+            workload = self._rolling()
+            return rollouts.max_unavailable(Application(*workload.key), size)
+        if change.kind not in REMOVALS:
+            return change
+        if size > 1:
+            return self._scaled_down(change)
+        if not all(map(self._is_given, change.gone)):
+            return None
+        unknown = tuple(pod for pod in change.gone if self._workload_of(pod) is None)
+        return replace(predicted(replace(change, gone=unknown), self._pod), gone=change.gone)
+
+    def _scaled_down(self, change: Suggestion) -> Suggestion | None:
+        """Return a removal that also scales down the pods' workloads, or None if that is not possible or needed."""
+        owners = [self._workload_of(pod) for pod in change.gone]
+        scalable = {one.key: one for one in owners if one is not None and one.kind in KINDS.values() and not one.role}
+        lost = Counter(one.key for one in owners if one is not None)
+        if not scalable or scalable.keys() != lost.keys():
+            return None
+        targets = [(one, max(one.replicas - lost[key], 0)) for key, one in scalable.items()]
+        scale = ",".join(f"{one.kind.lower()}/{one.namespace}/{one.name}={number}" for one, number in targets)
+        words = "scaling " + listed([f"{one.title} from {one.replicas} to {number}" for one, number in targets])
+        given = tuple(filter(self._is_given, change.gone))
+        cost = change.cost + 1
+        if given == change.gone:
+            details = {**change.details, "scale": scale}
+            return replace(change, details=details, cost=cost, what=lambda nodes: f"{change.what(nodes)} and {words}")
+        details = {"scale": scale}
+        if given:  # Pods that the simulation created are not there to be removed.
+            details["pods"] = ",".join(pod.key for pod in given)
+            words = f"removing {listed([pod.key for pod in given])} and {words}"
+        return replace(change, kind="scaleDown", details=details, cost=cost, what=lambda _: words, effect=nothing)
+
+    def _note_takers(self, change: Suggestion, nodes: list[str], outcome: Outcome) -> None:
+        def is_new(key: str, node: str | None) -> bool:
+            pod = self._cluster.get(PODS, *key.split("/"))
+            return pod is None or pod.spec.node_name != node or any(key == gone.key for gone in change.gone)
+
+        if takers := [key for key, node in outcome.nodes.items() if node in nodes and is_new(key, node)]:
+            self._refutations.append(f"{change.sentence(nodes)}, but the room would go to {listed(takers)}")
+
+    def _evicts_siblings(self, outcome: Outcome) -> bool:
+        return any(pod.key in outcome.victims and is_sibling(self._pod, pod) for pod in self._state.pods)
+
+    def _rolling(self) -> Workload:
+        """Return the pod's workload with the what-if changes. Raises NotInInputError."""
+        key = source_of(self._object(self._pod), self._reruns).key
+        workload = self._reruns.world.index(Ownership).workload(key)
+        assert workload is not None
+        return workload
+
+    def _has_subject(self, change: Suggestion) -> bool:
+        """Return False for a pod of an old revision, and for a node or pod that only the simulation has created."""
+        if change.pod is not None and (workload := self._workload_of(self._pod)) is not None:
+            world = self._reruns.world
+            return workload.key not in world.rollouts or controller_for(world, workload).is_current(
+                self._object(self._pod)
+            )
+        if change.kind == "labelNode":
+            return all(("", name) in self._reruns.given.nodes for name in change.nodes)
+        return change.kind != "movePods" or all(map(self._is_given, change.gone))
+
+    def _is_given(self, pod: PodInfo) -> bool:
+        return (pod.namespace, pod.name) in self._reruns.given.pods
+
+    def _workload_of(self, pod: PodInfo) -> Workload | None:
+        return self._reruns.world.index(Ownership).workload_of(self._object(pod))
+
+    def _object(self, pod: PodInfo) -> Pod:
+        found: Pod | None = self._cluster.get(PODS, pod.namespace, pod.name)
+        assert found is not None
+        return found
+
+
+def most_unavailable(workload: Workload) -> int:
+    """Return the highest maxUnavailable that is worth trying. A DaemonSet's pods do not wait for each other's room."""
+    return workload.replicas if workload.kind == DEPLOYMENT else 1
