@@ -39,6 +39,8 @@ TYPES: Final = (
     POD,
     NODE,
     POD_GROUP,
+    POD_GROUP._replace(group=KUBERNETES_GANGS),
+    POD_GROUP._replace(group=COSCHEDULING_GANGS, version="v1alpha1"),
     DEPLOYMENT,
     REPLICA_SET,
     ObjectType("StatefulSet", "apps", ("sts",)),

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from scheduler.api.selectors import EVERYTHING, Selector
 from scheduler.api.type_names import VOLCANO_GANGS
 from scheduler.assembly.skew import ClusterVersion
+from scheduler.explain import groups
 from scheduler.explain.cluster_view import node_pods, nodes_view, overview
 from scheduler.explain.comparison import contrast
 from scheduler.explain.differences import Differences
@@ -17,6 +18,7 @@ from scheduler.explain.evaluate import Evaluator
 from scheduler.explain.finding import find
 from scheduler.explain.pending import pending_view
 from scheduler.explain.pod_view import UNKNOWN, find_pod, pod_view
+from scheduler.explain.steps import with_lock
 from scheduler.explain.views import SummaryPage
 from scheduler.server.explain import ExplainError
 
@@ -68,6 +70,7 @@ class LiveDecisions:
         self._clock = clock
         self._started = clock()
         self._nodes: tuple[float, NodesView] | None = None
+        self._group_options = groups.GroupOptions(clock, groups.LIVE_SECONDS)
         self._groups: GroupService | None = None
         if VOLCANO_GANGS in scheduler.group_schedulers:
             from scheduler.volcano.explain import service
@@ -119,6 +122,9 @@ class LiveDecisions:
         view = pod_view(self._scheduler, self._records, namespace, name)
         if self._groups:
             view = self._groups.pods.pod(view)
+        if not view.pod_group and (pod := find_pod(self._scheduler, namespace, name)) is not None:
+            key, api_group = groups.group_of(groups.gang_explainers(self._scheduler), pod)
+            view = replace(view, pod_group=key, pod_group_api=api_group)
         return None if view.state == UNKNOWN and not view.decisions and view.latest is None else view
 
     def comparison(self, number: int, other: str) -> NodeComparison | None:
@@ -140,11 +146,10 @@ class LiveDecisions:
     async def evaluate(self, namespace: str, name: str) -> Evaluation | None:
         """Evaluate a pod against the current cluster state."""
         pod = find_pod(self._scheduler, namespace, name)
-        if self._groups:
-            pod = pod or self._groups.pods.find(namespace, name)
-            if pod is not None and pod.scheduler_name == self._groups.runner.name:
-                return await self._groups.evaluate(pod)
-        return None if pod is None else await Evaluator(self._scheduler, self._clock).explain_async(pod)
+        if pod is None and self._groups:
+            pod = self._groups.pods.find(namespace, name)
+        evaluator = Evaluator(self._scheduler, self._clock, groups=self._group_options)
+        return None if pod is None else await evaluator.explain_async(pod)
 
     def pending(self, selector: Selector = EVERYTHING) -> Pending:
         """Return the waiting pods that match `selector`, by cause."""
@@ -155,9 +160,16 @@ class LiveDecisions:
         """Return Volcano's queues."""
         return await self._ready_groups().queues()
 
-    async def pod_group(self, namespace: str, name: str) -> GroupExplanation | None:
-        """Evaluate a Volcano PodGroup against the current cluster state."""
-        return await self._ready_groups().group(f"{namespace}/{name}")
+    async def pod_group(self, namespace: str, name: str, api_group: str = "") -> GroupExplanation | None:
+        """Evaluate a PodGroup of any kind, or of `api_group`, against the current cluster state."""
+        key = f"{namespace}/{name}"
+        try:
+            owner = groups.owner_of(groups.gang_explainers(self._scheduler, self._group_options), key, api_group)
+        except groups.AmbiguousGroupError as exc:
+            raise ExplainError(409, "ambiguousPodGroup", f"{exc}: select one with apiGroup") from exc
+        if self._groups and (api_group if owner is None else owner.api_group) in ("", VOLCANO_GANGS):
+            self._ready_groups()
+        return None if owner is None else await with_lock(self._scheduler.lock, owner.group(key))
 
     def _ready_groups(self) -> GroupService:
         assert self._groups is not None

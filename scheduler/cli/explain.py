@@ -35,7 +35,7 @@ examples:
   berth explain pod web-1 --config kube.yaml     ... with the configuration of the pod's scheduler
   berth explain deploy/web -n shop               a workload's pending pod, or else its newest
   berth explain jobset/train -n ml               the same for any custom resource that owns pods
-  berth explain podgroup train -n ml             why a Volcano gang waits, and what would admit it
+  berth explain podgroup train -n ml             why a gang waits, and what would admit it
   berth explain pg train -f jobs/                the same from files, without a cluster
   berth explain node c2                          the pods on a node
   kubectl berth explain pod web-1 -n shop        the same as a kubectl plugin
@@ -91,7 +91,10 @@ def main(namespace: argparse.Namespace) -> int:
         return complain(problem)
     if kind == NODE:
         return groups.run(_explain_node(namespace))
-    return groups.run(groups.explain_group(namespace) if kind == POD_GROUP else _explain_pod(namespace, kind))
+    if kind is not None and kind.kind == POD_GROUP.kind:
+        namespace.api_group = kind.group if "." in word else ""
+        return groups.run(groups.explain_group(namespace))
+    return groups.run(_explain_pod(namespace, kind))
 
 
 def _flag_conflict(namespace: argparse.Namespace) -> str:

@@ -1,13 +1,13 @@
-"""Fetches Volcano's queues and groups from a running scheduler, or evaluates them locally."""
+"""Fetches pod groups and Volcano's queues from a running scheduler, or evaluates them locally."""
 
 from __future__ import annotations
 
 import asyncio
 import sys
-from functools import partial
+from functools import cache, partial
 from typing import TYPE_CHECKING, Final, TypeVar
 
-from scheduler.cli import remote
+from scheduler.cli import local_profile, remote
 from scheduler.cli.errors import FAILED, OK, complain, note, warn
 from scheduler.config.volcano.types import DEFAULT_SCHEDULER_NAME
 from scheduler.escaping import escape_message
@@ -16,18 +16,22 @@ if TYPE_CHECKING:
     import argparse
     from collections.abc import Awaitable, Callable, Coroutine, Sequence
 
+    from scheduler.config.volcano.types import VolcanoConf
     from scheduler.explain.text.grid import Part
+    from scheduler.explain.views import GroupExplanation
     from scheduler.remote.api_client import DecisionsClient
+    from scheduler.simulate.local_gangs import LocalGangs
     from scheduler.simulate.volcano.explain import LocalGroups
 
 V = TypeVar("V")
 
 LOCAL_NOTICE: Final = "Evaluating locally instead, from the objects you can read.\n"
+_QUALIFY: Final = "name the kind, as in berth explain podgroups.API_GROUP NAME"
 
 
 def add_local_flags(parser: argparse.ArgumentParser) -> None:
     """Add the flags of a local evaluation, except --from-cluster."""
-    group = parser.add_argument_group("evaluating Volcano's groups and queues locally")
+    group = parser.add_argument_group("evaluating pod groups and Volcano's queues locally")
     group.add_argument(
         "-f", "--filename", action="append", default=[], metavar="PATH", help="manifests, as for berth simulate"
     )
@@ -38,7 +42,7 @@ def add_local_flags(parser: argparse.ArgumentParser) -> None:
         "--volcano-scheduler-name",
         default=DEFAULT_SCHEDULER_NAME,
         metavar="NAME",
-        help="the pods' schedulerName (%(default)s)",
+        help="the schedulerName of Volcano's pods (%(default)s)",
     )
 
 
@@ -65,47 +69,93 @@ def uses_cluster(flags: argparse.Namespace) -> bool:
 
 async def explain_group(flags: argparse.Namespace) -> int:
     """Run `berth explain podgroup` and return its exit status."""
+    from scheduler.explain.groups import AmbiguousGroupError
     from scheduler.explain.text.groups import group_parts
 
     key = remote.namespace_and_name(flags, await remote.connection_of(flags) if uses_cluster(flags) else None)
-    view = await fetch(flags, lambda scheduler: scheduler.pod_group(*key), lambda local: local.group(*key))
-    return print_view(flags, view, group_parts)
+    api_group = [flags.api_group] if flags.api_group else []
+
+    async def query(scheduler: DecisionsClient) -> GroupExplanation:
+        return await scheduler.pod_group(*key, *api_group)
+
+    async def local() -> GroupExplanation:
+        return (await load_gangs(flags)).group(*key, *api_group)
+
+    try:
+        return print_view(flags, await _query_or_evaluate(flags, query, local), group_parts)
+    except AmbiguousGroupError as exc:
+        return complain(f"{exc}: {_QUALIFY}")
 
 
 async def fetch(
     flags: argparse.Namespace, query: Callable[[DecisionsClient], Awaitable[V]], local: Callable[[LocalGroups], V]
 ) -> V:
     """Query the scheduler. Evaluate locally if the flags ask for that, or if no scheduler has a Volcano profile."""
-    from scheduler.remote.api_client import RefusedError
-    from scheduler.remote.leader import NoSchedulerError
 
-    if not (flags.from_cluster or flags.filename or flags.volcano_conf):
+    async def evaluate() -> V:
+        return local(await load(flags))
+
+    return await _query_or_evaluate(flags, query, evaluate)
+
+
+async def _query_or_evaluate(
+    flags: argparse.Namespace, query: Callable[[DecisionsClient], Awaitable[V]], local: Callable[[], Awaitable[V]]
+) -> V:
+    from scheduler.remote.api_client import RefusedError
+    from scheduler.remote.leader import NoSchedulerError, ReachError
+
+    if not (flags.from_cluster or flags.filename or flags.volcano_conf or local_profile.is_given(flags)):
         try:
             async with remote.asking(flags, await remote.connection_of(flags)) as scheduler:
                 return await query(scheduler)
         except (NoSchedulerError, RefusedError) as exc:
-            if isinstance(exc, RefusedError) and exc.code != "noVolcano":
+            if isinstance(exc, RefusedError) and exc.code == "ambiguousPodGroup":
+                raise ReachError(f"{str(exc).rpartition(': ')[0]}: {_QUALIFY}") from exc
+            if isinstance(exc, RefusedError) and exc.code not in ("noVolcano", "unknownPodGroup"):
                 raise
             print(f"{escape_message(str(exc))}\n{LOCAL_NOTICE}", file=sys.stderr)
-    return local(await load(flags))
+    return await local()
 
 
 async def load(flags: argparse.Namespace) -> LocalGroups:
     """Read the files or the cluster into a Volcano profile. Raises ConfigError or ManifestError."""
-    from scheduler.config.volcano.load import DEFAULT_CONF, load_conf, parse_conf
     from scheduler.simulate.volcano.explain import LocalGroups
     from scheduler.simulate.volcano.local import load_simulation
+
+    return LocalGroups(await _read(flags, partial(load_simulation, _volcano_conf(flags), flags.volcano_scheduler_name)))
+
+
+async def load_gangs(flags: argparse.Namespace) -> LocalGangs:
+    """Read the files or the cluster for a gang of any kind. Raises ConfigError, FeatureGateError or ManifestError."""
+    from scheduler.assembly.configuration import supported_gates
+    from scheduler.simulate.inputs.files import read_text
+    from scheduler.simulate.local_gangs import GivenSettings, LocalGangs
+
+    gates, warnings = supported_gates(flags.feature_gates) if flags.feature_gates else (None, [])
+    for warning in warnings:
+        warn(warning)
+    config = (flags.config, read_text(flags.config)) if flags.config else None
+    conf = cache(partial(_volcano_conf, flags))
+    if flags.volcano_conf:
+        conf()  # An invalid file is an error even if the input does not need it.
+    return await _read(flags, partial(LocalGangs, GivenSettings(config, gates, conf, flags.volcano_scheduler_name)))
+
+
+async def _read(flags: argparse.Namespace, reader: Callable[..., V]) -> V:
+    cluster = (flags.kubeconfig, flags.context) if uses_cluster(flags) else None
+    # Reading the cluster starts its own event loop.
+    return await asyncio.to_thread(reader, paths=flags.filename, cluster=cluster, note=note)
+
+
+def _volcano_conf(flags: argparse.Namespace) -> VolcanoConf:
+    from scheduler.config.volcano.load import DEFAULT_CONF, load_conf, parse_conf
 
     conf = load_conf(flags.volcano_conf) if flags.volcano_conf else parse_conf(DEFAULT_CONF)
     if not flags.volcano_conf:
         note("Assuming the default conf of Volcano's chart: pass --volcano-conf FILE if yours differs.")
     for warning in conf.warnings:
         warn(warning)
-    cluster = (flags.kubeconfig, flags.context) if uses_cluster(flags) else None
-    read = partial(
-        load_simulation, conf, flags.volcano_scheduler_name, paths=flags.filename, cluster=cluster, note=note
-    )
-    return LocalGroups(await asyncio.to_thread(read))  # reading the cluster starts its own event loop
+    return conf
 
 
 def print_view(flags: argparse.Namespace, view: V, render: Callable[[V], Sequence[Part]]) -> int:

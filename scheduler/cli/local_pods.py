@@ -6,6 +6,7 @@ import time
 from typing import TYPE_CHECKING
 
 from scheduler.api.times import format_time
+from scheduler.api.type_names import VOLCANO_GANGS
 from scheduler.assembly.configuration import all_plugins
 from scheduler.assembly.errors import ManifestError
 from scheduler.cli import groups, remote
@@ -14,6 +15,7 @@ from scheduler.config.load import default_config
 from scheduler.config.volcano.types import DEFAULT_SCHEDULER_NAME as VOLCANO
 from scheduler.explain.explanation import attributed, explain
 from scheduler.explain.reported import REPORTED, reported_pod
+from scheduler.simulate.gang_kinds import groups_of
 from scheduler.simulate.inputs import live
 from scheduler.simulate.inputs.declared import extra_kinds
 from scheduler.simulate.local_explain import LocalCluster, pod_among
@@ -36,11 +38,20 @@ async def evaluate_pod(flags: argparse.Namespace, local: LocalConfig, namespace:
     if pod.spec.scheduler_name == flags.volcano_scheduler_name and not _has_profile(local, pod.spec.scheduler_name):
         assumed = f"the Volcano conf {flags.volcano_conf}" if flags.volcano_conf else "Volcano's default conf"
         return attributed((await groups.load(flags)).pod(namespace, name), pod, assumed)
+    if not pod.spec.node_name and (member := await _evaluate_member(flags, pod)) is not None:
+        profile = f"the configuration {local.source}" if local.source else "kube-scheduler's default profile"
+        return attributed(member, pod, profile)
     cluster = LocalCluster(objects, {pod.spec.scheduler_name}, *local)
     explanation = cluster.pod(pod, asked=flags.node)
     for text in cluster.notes():
         note(text)
     return explanation
+
+
+async def _evaluate_member(flags: argparse.Namespace, pod: Pod) -> PodExplanation | None:
+    if not groups_of(pod).keys() - {VOLCANO_GANGS}:
+        return None
+    return (await groups.load_gangs(flags)).member(pod.metadata.namespace, pod.metadata.name)
 
 
 def report_pod(pod: Pod) -> PodExplanation:

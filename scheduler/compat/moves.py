@@ -321,6 +321,15 @@ NAMES: Final[dict[str, dict[str, str]]] = {
     "scheduler.shadow": {"orders": "scheduler.shadow.bind_order"},
     "scheduler.testing.hints": {"Heard": "ObservedEvent"},
     "scheduler.testing.warmup": {"rehearsal": "warm_up"},
+    "scheduler.volcano.explain.search": {
+        "MAX_SESSIONS": "scheduler.explain.groups.MAX_DRY_RUNS",
+        "Sizes": "scheduler.gangs.explain.search.Sizes",
+    },
+    "scheduler.volcano.explain.service": {"T": "scheduler.explain.steps.T"},
+    "scheduler.volcano.explain.trial": {
+        "Candidate": "scheduler.gangs.explain.changes.Candidate",
+        "Change": "scheduler.gangs.explain.changes.Change",
+    },
 }
 """Current module path -> old name -> current name.
 

@@ -11,10 +11,12 @@ from scheduler.api.times import format_time
 from scheduler.cache.pods import NO_ROW
 from scheduler.cycle import outcome
 from scheduler.cycle.algorithm import Algorithm, FitError, NoNodesError
+from scheduler.cycle.failure import after_fit_error
 from scheduler.explain.decision_view import GATED, SCHEDULED, UNSCHEDULABLE, of_decision
+from scheduler.explain.groups import GroupOptions, gang_explainers
 from scheduler.explain.places import ALONE
 from scheduler.explain.preemption import preemption
-from scheduler.explain.steps import in_one_go, in_turns
+from scheduler.explain.steps import in_one_go, in_turns, with_lock
 from scheduler.explain.views import Evaluation, Summary
 from scheduler.explain.whynot import why_not
 from scheduler.framework.cycle import Cycle
@@ -28,6 +30,7 @@ if TYPE_CHECKING:
     from scheduler.cycle.algorithm import Decision
     from scheduler.cycle.outcome import Failure
     from scheduler.cycle.scheduler import Scheduler
+    from scheduler.explain.groups import GangExplainer
     from scheduler.explain.steps import Steps
     from scheduler.framework.runtime.profile import Profile
     from scheduler.framework.status import Status
@@ -42,9 +45,13 @@ class Evaluator:
 
     The sampling start index, random source, metrics and nominations do not change. Extenders are not called and nothing
     is evicted. Per-shape caches are used and updated as in any cycle. Call it only between cycles.
+    `groups` are the options for explaining a gang.
     """
 
-    def __init__(self, scheduler: Scheduler, clock: Callable[[], float] = time.time) -> None:
+    def __init__(
+        self, scheduler: Scheduler, clock: Callable[[], float] = time.time, *, groups: GroupOptions | None = None
+    ) -> None:
+        self._groups = groups or GroupOptions(clock)
         self._scheduler = scheduler
         self._clock = clock
 
@@ -74,7 +81,10 @@ class Evaluator:
         """Evaluate a pod in short steps, and explain with suggestions why it cannot be scheduled.
 
         The decision comes from the first step. Each step is atomic, and the scheduler may run between steps.
+        A gang's pending member is explained through its gang, because a node for it alone is of no use.
         """
+        if (gangs := self._gang_explainer(pod)) is not None:
+            return (yield from gangs.evaluate(pod))
         evaluation = self.evaluate(pod, profile)
         result = evaluation.decision.summary.result
         may_wait = bool((profile or self.profile_for(pod)).permit)
@@ -93,7 +103,12 @@ class Evaluator:
 
     async def explain_async(self, pod: PodInfo, profile: Profile | None = None) -> Evaluation:
         """Run `steps` to completion, yielding to the event loop between steps."""
+        if self._gang_explainer(pod) is not None:  # Its steps are long, and suspend with a trial applied.
+            return await with_lock(self._scheduler.lock, self.steps(pod, profile))
         return await in_turns(self.steps(pod, profile))
+
+    def _gang_explainer(self, pod: PodInfo) -> GangExplainer | None:
+        return next((one for one in gang_explainers(self._scheduler, self._groups) if one.explains(pod)), None)
 
     def decide(
         self, pod: PodInfo, profile: Profile | None = None, *, details: bool = False
@@ -107,20 +122,7 @@ class Evaluator:
         live = self._scheduler.algorithm
         algorithm = Algorithm(live.state, percentage_of_nodes_to_score=live.percentage_of_nodes_to_score)
         algorithm.next_start = live.next_start
-        cycle = Cycle(pod, live.state, profile.name)
-        begun: list[Decision] = []
-        failure: Failure | None = None
-        try:
-            algorithm.decide(profile, pod, cycle=cycle, details=details, observe=begun.append)
-        except NoNodesError as exc:
-            failure = outcome.Failure(outcome.UNSCHEDULABLE, str(exc))
-        except FitError as fit_error:
-            plugins = frozenset(fit_error.rejections.rejecting_plugins())
-            pending = frozenset(fit_error.rejections.pending_plugins())
-            failure = outcome.Failure(outcome.UNSCHEDULABLE, fit_error.rejections.message(), plugins, pending, None)
-        except PluginError as exc:
-            failure = outcome.error(str(exc))
-        return (begun[0] if begun else None), failure
+        return dry_decision(algorithm, profile, Cycle(pod, live.state, profile.name), details=details)
 
     def _view(self, pod: PodInfo, profile: Profile, now: str, *, preempts: bool = True) -> Evaluation:
         start = time.perf_counter()
@@ -155,6 +157,23 @@ class Evaluator:
         if pod.usage.unknown:
             view = view.noting("the pod cannot be read, so this covers only a part of it")
         return Evaluation(time=now, decision=view, preemption=dry_run)
+
+
+def dry_decision(
+    algorithm: Algorithm, profile: Profile, cycle: Cycle, *, details: bool = False
+) -> tuple[Decision | None, Failure | None]:
+    """Run the algorithm without PostFilter or metrics. Return the possibly partial decision and any failure."""
+    begun: list[Decision] = []
+    failure: Failure | None = None
+    try:
+        algorithm.decide(profile, cycle.pod, cycle=cycle, details=details, observe=begun.append)
+    except NoNodesError as exc:
+        failure = outcome.Failure(outcome.UNSCHEDULABLE, str(exc))
+    except FitError as fit_error:
+        failure = after_fit_error(profile, cycle, fit_error, post_filter=False)
+    except PluginError as exc:
+        failure = outcome.error(str(exc))
+    return (begun[0] if begun else None), failure
 
 
 def count_constraints(pod: PodInfo) -> int:

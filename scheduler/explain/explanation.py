@@ -180,7 +180,7 @@ def _describe_change(recorded: Decision, fresh: Decision) -> str:
             else f"it would go to {new_node} instead of {old_node}"
         )
     if now == _SCHEDULED and fresh.incomplete.startswith(ALONE):
-        return "there is a node for this member: it is waiting for its group"
+        return "on its own it would find a node, but it is placed only together with its group"
     if now == _SCHEDULED:
         return "there is a node for it now: it is waiting for a retry"
     if before == _SCHEDULED:

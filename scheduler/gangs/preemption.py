@@ -146,6 +146,13 @@ class GroupPreemption(DefaultPreemption, PodGroupPostFilterPlugin):
             raise PluginError(message)
         return result._replace(status=Status(code, (message,)))
 
+    def preview_group(self, failed: FailedGroup) -> tuple[Sequence[Assignment], Sequence[PodInfo]] | None:
+        """Return the members' nodes and the victims if preemption would make room, without side effects."""
+        if any(pod.preemption_policy == "Never" for pod in failed.pods):
+            return None
+        found = self._select(failed)
+        return None if isinstance(found, Status) else (found[0], found[1].pods)
+
     def _preempt_for(self, failed: FailedGroup) -> GroupPostFilterResult:
         group, nominated = failed.group, failed.nominated
         if any(pod.preemption_policy == "Never" for pod in failed.pods):

@@ -26,6 +26,8 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from scheduler.api.pod_groups import PodGroup
+    from scheduler.cache.pods import PodInfo
+    from scheduler.cycle.algorithm import Decision
     from scheduler.cycle.group.transaction import Transaction
     from scheduler.cycle.scheduler import Scheduler
     from scheduler.framework.runtime.profile import Profile
@@ -70,6 +72,7 @@ class GroupSearch:
         self._scheduler = scheduler
         assert scheduler.handle is not None
         self._random = scheduler.handle.random
+        self._algorithm = scheduler.algorithm
         self._profile = profile
         self._entries = entries
         self._placements = placements
@@ -115,8 +118,7 @@ class GroupSearch:
 
     def _in_best_placement(self, *, record: bool) -> Result:
         profile, metrics = self._profile, group_metrics(self._scheduler.metrics)
-        generators = profile.placement_generate
-        placements = generators[0].generate_placements(self.group) if generators else [_EVERYWHERE]
+        placements = self._generate()
         if not placements:
             return Result(unschedulable("no feasible placements found"))
         metrics.generated_placements.labels(profile.name).inc(len(placements))
@@ -142,6 +144,10 @@ class GroupSearch:
         summary = f"0/{len(placements)} placements are available, first placement status: {result.status.reasons[0]}"
         return Result(unschedulable(UNSCHEDULABLE, summary), result.tried)
 
+    def _generate(self) -> Sequence[Placement]:
+        generators = self._profile.placement_generate
+        return generators[0].generate_placements(self.group) if generators else [_EVERYWHERE]
+
     def _choose(self, placements: Sequence[Placement], results: Sequence[Result]) -> int:
         """Return the index of a feasible placement with the highest score, or 0 if none is feasible."""
         feasible = [index for index, result in enumerate(results) if result.status is None]
@@ -162,7 +168,7 @@ class GroupSearch:
             return Result(unschedulable(UNSCHEDULABLE, *status.reasons))
         ties = self._random if seed is None else random.Random(seed)
         if seed is not None and placement.nodes is not None:
-            self._scheduler.algorithm.next_start = seed % len(placement.nodes)
+            self._algorithm.next_start = seed % len(placement.nodes)
         tried: list[Tried] = []
         with self._workspace() as workspace:
             transaction = workspace.begin()
@@ -183,9 +189,7 @@ class GroupSearch:
         self, entry: QueuedPod, placement: Placement, transaction: Transaction, ties: random.Random, *, record: bool
     ) -> Tried:
         scheduler, profile, start = self._scheduler, self._profile, time.perf_counter()
-        cycle = scheduler.new_cycle(profile, entry.pod)
-        cycle.within = placement.nodes
-        decision, failure = scheduler.decide(profile, cycle, post_filter=False)
+        cycle, decision, failure = self._decide(entry.pod, placement)
         node = ""
         if failure is None:
             assert decision is not None
@@ -197,6 +201,11 @@ class GroupSearch:
             scheduler.record(Attempted(profile, cycle, entry, decision, failure, node, seconds))
         cycle.rejections = None  # break a reference cycle, which would keep large arrays until garbage collection
         return Tried(cycle, node, failure, seconds)
+
+    def _decide(self, pod: PodInfo, placement: Placement) -> tuple[Cycle, Decision | None, outcome.Failure | None]:
+        cycle = self._scheduler.new_cycle(self._profile, pod)
+        cycle.within = placement.nodes
+        return cycle, *self._scheduler.decide(self._profile, cycle, post_filter=False)
 
     def _infeasible(self, scheduled: int, remaining: int) -> Status | None:
         for plugin in self._profile.placement_feasible:

@@ -84,7 +84,7 @@ class GroupQueue(SchedulingQueue):
     def take(self, group: QueuedGroup) -> list[QueuedPod]:
         """Take the members of a popped group, in the order to place them in. They are then in flight."""
         self._in_flight.done(group.pod.uid)
-        members = sorted(group.members.values(), key=lambda e: (-e.pod.priority, -e.attempts, e.timestamp, e.pod.name))
+        members = sorted(group.members.values(), key=attempt_order)
         group.members, group.place = {}, _POPPED
         now = self._clock()
         for entry in members:
@@ -356,6 +356,11 @@ class GroupQueue(SchedulingQueue):
         entry.gating_plugin, entry.unschedulable_plugins, entry.place = "", frozenset(), ""
         self._review(entry, event)
         return entry.place == _GATED
+
+
+def attempt_order(entry: QueuedPod) -> tuple[int, int, float, str]:
+    """Return the sort key for the order in which a group's members are placed."""
+    return -entry.pod.priority, -entry.attempts, entry.timestamp, entry.pod.name
 
 
 def _listed(group: QueuedGroup) -> str:

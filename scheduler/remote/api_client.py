@@ -99,9 +99,10 @@ class DecisionsClient:
         query = f"?{urlencode({'labelSelector': selector})}" if selector else ""
         return await self._view(f"/pending{query}", Pending)
 
-    async def pod_group(self, namespace: str, name: str) -> GroupExplanation:
-        """Evaluate a Volcano PodGroup against the current cluster state."""
-        return await self._view(f"/podgroups/{quote(namespace, safe='')}/{quote(name, safe='')}", GroupExplanation)
+    async def pod_group(self, namespace: str, name: str, api_group: str = "") -> GroupExplanation:
+        """Evaluate a PodGroup of any kind, or of `api_group`, against the current cluster state."""
+        path = f"/podgroups/{quote(namespace, safe='')}/{quote(name, safe='')}"
+        return await self._view(f"{path}?{urlencode({'apiGroup': api_group})}" if api_group else path, GroupExplanation)
 
     async def queues(self) -> QueueList:
         """Return all Volcano queues."""

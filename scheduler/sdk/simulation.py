@@ -20,6 +20,7 @@ from scheduler.simulate.devices.allocated import with_devices
 from scheduler.simulate.inputs.declared import extra_kinds
 from scheduler.simulate.inputs.ignored_groups import ignored_groups
 from scheduler.simulate.inputs.manifests import Manifests, add_document, read_manifests
+from scheduler.simulate.pending_gangs import explain_gangs
 from scheduler.simulate.simulation import Simulation
 from scheduler.simulate.whatif.scale import make_missing_pods
 from scheduler.simulate.world import ChangeError, World
@@ -28,6 +29,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Mapping
 
     from scheduler.api.kinds import Kind
+    from scheduler.explain.views import GroupExplanation
     from scheduler.framework.handle import Factory
     from scheduler.simulate.decisions import PodDecision
     from scheduler.simulate.findings import Finding
@@ -45,6 +47,8 @@ class SimulationResult(dict[str, "PodDecision"]):
     """Findings such as unsimulated input, rejected pods and stuck rollouts."""
     workloads: tuple[WorkloadOutcome, ...] = ()
     """The desired and available pods of each workload."""
+    pod_groups: tuple[GroupExplanation, ...] = ()
+    """The explanations of the gangs that still wait."""
 
 
 def simulate(
@@ -103,9 +107,11 @@ def simulate(
     async def run() -> SimulationResult:
         simulation = simulation_of(world, details=True, checked=check if self_check else None)
         simulation.reruns = Reruns(world, given, make_missing_pods, simulation_of)
-        decisions = with_devices(simulation.cluster, await simulation.run())
+        gangs = explain_gangs(simulation, await simulation.run(), world, partial(simulation_of, world))
+        decisions = with_devices(simulation.cluster, gangs.decisions)
         result = SimulationResult({decision.pod: decision for decision in decisions})
         result.workloads = tuple(simulation.workloads())
+        result.pod_groups = gangs.explanations
         result.volcano = simulation.volcano
         result.findings = tuple(dict.fromkeys([*inputs.findings, *simulation.all_findings]))
         return result

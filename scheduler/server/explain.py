@@ -125,7 +125,7 @@ class Provider(Protocol):
 
 @runtime_checkable
 class GroupProvider(Protocol):
-    """The data source of the Volcano routes, which a `Provider` may also be."""
+    """The data source for pod groups and Volcano's queues, which a `Provider` may also be."""
 
     @property
     def has_groups(self) -> bool:
@@ -136,8 +136,8 @@ class GroupProvider(Protocol):
         """Return all queues."""
         ...
 
-    async def pod_group(self, namespace: str, name: str) -> GroupExplanation | None:
-        """Explain a group with dry-run sessions. Return None if it is unknown."""
+    async def pod_group(self, namespace: str, name: str, api_group: str = "") -> GroupExplanation | None:
+        """Explain a group with dry runs. Return None if it is unknown. `api_group` is passed only if requested."""
         ...
 
 
@@ -252,12 +252,13 @@ class ExplainApi:
         return found
 
     async def _pod_group(self, request: web.BaseRequest, arguments: tuple[str, ...]) -> GroupExplanation:
-        _parameters(request)
+        api_group = [_name(text) for text in _parameters(request, "apiGroup").values()]
         namespace, name = map(_name, arguments)
-        found = await self._bounded(request, lambda: self._groups().pod_group(namespace, name))
+        provider = self._provider if isinstance(self._provider, GroupProvider) else self._groups()
+        found = await self._bounded(request, lambda: provider.pod_group(namespace, name, *api_group))
         if found is None:
             what = f"the scheduler has no PodGroup {namespace}/{name}: check its namespace and its pods' schedulerName"
-            raise ExplainError(404, "unknownPodGroup", what)
+            raise ExplainError(404, "unknownPodGroup" if provider.has_groups else "noVolcano", what)
         return found
 
     async def _queues(self, request: web.BaseRequest, _: tuple[str, ...]) -> QueueList:

@@ -26,7 +26,7 @@ _PATHS: Final[tuple[tuple[str, str, type[msgspec.Struct]], ...]] = (
     ("/explain/v1/pods/{namespace}/{name}", "A pod's state and queue history", views.PodView),
     ("/explain/v1/pods/{namespace}/{name}/evaluation", "A fresh evaluation of a pod", views.Evaluation),
     ("/explain/v1/pending", "Pending pods by cause and shape", views.Pending),
-    ("/explain/v1/podgroups/{namespace}/{name}", "A fresh evaluation of a Volcano PodGroup", views.GroupExplanation),
+    ("/explain/v1/podgroups/{namespace}/{name}", "A fresh evaluation of a PodGroup", views.GroupExplanation),
     ("/explain/v1/queues", "Volcano queues with deserved, allocated and pending resources", views.QueueList),
     ("/explain/v1/nodes", "All nodes, in columnar form", views.NodesView),
     ("/explain/v1/nodes/{node}", "A node and the pods on it", views.NodePods),
@@ -46,6 +46,7 @@ _QUERY: Final[tuple[tuple[str, str, dict[str, Any]], ...]] = (
 )
 _OTHER: Final = (("other", "the node to compare with (default: the runner-up)", {"type": "string"}),)
 _SELECTOR: Final = (("labelSelector", "filter by pod labels, as in kubectl -l", {"type": "string"}),)
+_API_GROUP: Final = (("apiGroup", "the kind of PodGroup, if several have this name", {"type": "string"}),)
 _SEARCH: Final = (
     (
         "text",
@@ -62,6 +63,7 @@ _NEEDED: Final = frozenset({"text"})
 _REFUSALS: Final = {
     "400": "A parameter or a name is not valid",
     "404": "Not found, or no longer stored",
+    "409": "PodGroups of several kinds have this name",
     "429": "Too many evaluations are running",
     "503": "The cluster has not been read yet",
     "504": "The evaluation took too long",
@@ -104,7 +106,13 @@ def _operation(path: str, summary: str, view: type[msgspec.Struct]) -> dict[str,
         {"name": name, "in": "path", "required": True, "schema": {"type": "integer" if name == "id" else "string"}}
         for name in names
     ]
-    queries = {views.Pending: _SELECTOR, views.SummaryPage: _QUERY, views.NodeComparison: _OTHER, views.Found: _SEARCH}
+    queries = {
+        views.Pending: _SELECTOR,
+        views.SummaryPage: _QUERY,
+        views.NodeComparison: _OTHER,
+        views.Found: _SEARCH,
+        views.GroupExplanation: _API_GROUP,
+    }
     parameters += [
         {"name": name, "in": "query", "description": meaning, "schema": schema, "required": name in _NEEDED}
         for name, meaning, schema in queries.get(view, ())

@@ -12,6 +12,7 @@ import numpy as np
 
 from scheduler.client.kinds import DEVICE_CLASSES, PODS
 from scheduler.cycle.algorithm import Algorithm, FitError, NoNodesError
+from scheduler.explain.views import GroupExplanation  # noqa: TC001 - msgspec resolves annotations at run time
 from scheduler.framework import names
 from scheduler.framework.status import PluginError
 from scheduler.simulate.admission.errors import Rejection
@@ -78,7 +79,8 @@ class Filling(msgspec.Struct, frozen=True, omit_defaults=True, rename="camel"):
     the next copy. `rejected` means that admission, such as a quota, rejected that copy. `where_estimated` means that a
     quota or limit ended a count of many copies: `where` is then one placement that fits, not the scheduler's.
 
-    If a copy is an object of a described kind, `pods_per_copy` is set, and `where` counts pods.
+    If a copy is a gang or an object of a described kind, `pods_per_copy` is set, and `where` counts pods. `group` says
+    why the next gang does not fit.
     """
 
     pod: str
@@ -94,6 +96,7 @@ class Filling(msgspec.Struct, frozen=True, omit_defaults=True, rename="camel"):
     rejected: bool = False
     where_estimated: bool = False
     pods_per_copy: int = 0
+    group: GroupExplanation | None = None
 
 
 class _Tally(msgspec.Struct):

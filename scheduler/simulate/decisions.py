@@ -65,6 +65,8 @@ class PodDecision(msgspec.Struct, frozen=True, kw_only=True):
     why_not: WhyNot | None = None
     devices: tuple[AllocatedDevice, ...] = ()
     """Set by `devices.allocated.with_devices`."""
+    pod_group: str = ""
+    """The PodGroup of a pending member. Set by `pending_gangs.explain_gangs`."""
 
 
 class Decisions:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections import Counter
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, cast
 
 import msgspec
 from msgspec.structs import replace
@@ -16,7 +16,7 @@ from scheduler.explain.pending import pending_view
 from scheduler.explain.places import place_of
 from scheduler.explain.pod_view import PENDING, UNKNOWN
 from scheduler.explain.pod_view import SCHEDULED as PLACED
-from scheduler.explain.views import Decision, Evaluation, PodView, Summary, SummaryPage
+from scheduler.explain.views import Decision, Evaluation, PodView, QueueList, Summary, SummaryPage
 from scheduler.server.page.document import Document, packed, report, unpacked
 from scheduler.simulate.decisions import ERROR, GATED, SCHEDULED, UNSCHEDULABLE, AllocatedDevice
 from scheduler.simulate.findings import counted
@@ -28,10 +28,11 @@ if TYPE_CHECKING:
     from scheduler.assembly.skew import ClusterVersion
     from scheduler.cycle import algorithm
     from scheduler.cycle.outcome import Failure
-    from scheduler.explain.views import Pending
+    from scheduler.explain.views import GroupExplanation, Pending
     from scheduler.queue.entry import QueuedPod
     from scheduler.simulate.decisions import PodDecision
     from scheduler.simulate.simulation import Simulation
+    from scheduler.volcano.runner import VolcanoRunner
 
 _MAX_BYTES: Final = 24 * 1024 * 1024
 _TOP_NODES: Final = 20
@@ -87,11 +88,12 @@ class Report:
         *,
         version: ClusterVersion | None = None,
         summary: ReportSummary | None = None,
+        pod_groups: Sequence[GroupExplanation] = (),
     ) -> Document:
         """Build the report from the pods' final `decisions`.
 
         It opens with `summary`, by default that of the simulation's own findings, and `notes`. `version` is the version
-        of the live cluster that was simulated, if any.
+        of the live cluster that was simulated, if any. `pod_groups` are the explanations of the gangs that still wait.
         """
         decisions = list(decisions)
         self._apply_final_results(decisions)
@@ -100,18 +102,29 @@ class Report:
         if version is not None:
             cluster_overview = version.added_to(cluster_overview)
         counts = Counter(attempt.result for attempt in self._summaries)
-        answers: dict[str, Any] = {
+        pending, pods = pending_view(scheduler, now), list(self._pods(simulation, decisions))
+        answers: dict[str, Any] = {}
+        if simulation.volcano is not None:
+            from scheduler.volcano.explain.pods import GroupPods
+            from scheduler.volcano.runner import runner_of
+
+            volcano = GroupPods(scheduler.state, cast("VolcanoRunner", runner_of(scheduler)))
+            cluster_overview, pending = volcano.overview(cluster_overview), volcano.pending(pending)
+            answers["queues"] = QueueList(time="", queues=simulation.volcano.queues)
+        groups = {decision.pod: _group_of(decision, pod_groups) for decision in decisions}
+        answers |= {
             "summary": summary or summarize(decisions, simulation.findings, simulation.workloads()),
             "overview": replace(cluster_overview, counts=counts, records=len(self)),
-            "pending": _without_times(pending_view(scheduler, now)),
+            "pending": _without_times(pending),
             "nodes": nodes_view(scheduler.state, now),
             "decisions": SummaryPage(items=tuple(reversed(self._summaries))),
             **{f"nodes/{name}": node_pods(scheduler.state, name) for name in scheduler.state.nodes.rows},
-            **{f"pods/{pod.pod}": pod for pod in self._pods(simulation, decisions)},
+            **{f"pods/{pod.pod}": _with_group(pod, groups.get(pod.pod)) for pod in pods},
+            **{f"podgroups/{one.group}/{one.api_group}": one for one in pod_groups},
         }
         for decision in decisions:
             if decision.why_not is not None:
-                answers[f"pods/{decision.pod}/evaluation"] = _evaluation(decision, now)
+                answers[f"pods/{decision.pod}/evaluation"] = _evaluation(decision, groups[decision.pod], now)
         self._answers |= {path: packed(_encode(answer)) for path, answer in answers.items()}
         title = f"simulation of {counted(len(decisions), 'pod')}"
         return report(title, self._answers, notes=notes)
@@ -157,11 +170,12 @@ class Report:
             attempts = tuple(tried.get(key, ()))
             entry, decision = waiting.get(key), final.get(key)
             state = PENDING if entry is not None else _state(decision)
+            has_own_text = state in (PLACED, PENDING) and (attempts or entry)  # Volcano's pods have neither.
             yield _FinalPod(
                 pod=key,
                 uid=attempts[0].uid if attempts else "",
                 state=state,
-                message=decision.message if decision is not None and state not in (PLACED, PENDING) else "",
+                message=decision.message if decision is not None and not has_own_text else "",
                 devices=decision.devices if decision is not None else (),
                 profile=attempts[0].profile if attempts else "",
                 node=(decision.node or "") if decision is not None else "",
@@ -212,8 +226,18 @@ def _without_times(pending: Pending) -> Pending:
     return replace(pending, groups=tuple(replace(group, oldest="", next_try="") for group in pending.groups))
 
 
-def _evaluation(decision: PodDecision, now: float) -> Evaluation:
+def _group_of(decision: PodDecision, views: Sequence[GroupExplanation]) -> GroupExplanation | None:
+    """Return the explanation of a pending member's group. Groups of different kinds may have the same name."""
+    named = [view for view in views if view.group == decision.pod_group]
+    return max(named, key=lambda view: any(decision.pod in some.pods for some in view.members), default=None)
+
+
+def _with_group(pod: PodView, group: GroupExplanation | None) -> PodView:
+    return pod if group is None else replace(pod, pod_group=group.group, pod_group_api=group.api_group)
+
+
+def _evaluation(decision: PodDecision, group: GroupExplanation | None, now: float) -> Evaluation:
     """Build the explanation and suggestions for a pod that is unschedulable in the final state."""
     time_ = format_time(now)
     summary = Summary(id=0, time=time_, pod=decision.pod, result=decision.status, message=decision.message)
-    return Evaluation(time=time_, decision=Decision(summary=summary), why_not=decision.why_not)
+    return Evaluation(time=time_, decision=Decision(summary=summary), why_not=decision.why_not, group=group)

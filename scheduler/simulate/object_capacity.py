@@ -1,4 +1,4 @@
-"""Estimates how many more objects of a described kind fit. A copy counts only if all its pods are placed."""
+"""Estimates how many more gangs, or objects of a described kind, fit. A copy counts only if all its pods are placed."""
 
 from __future__ import annotations
 
@@ -8,8 +8,11 @@ from types import MappingProxyType
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
+from msgspec.structs import replace
 
 from scheduler.client.kinds import PODS
+from scheduler.explain.groups import gang_explainers
+from scheduler.explain.steps import in_one_go
 from scheduler.framework import names
 from scheduler.plugins.noderesources.fit import TOO_MANY_PODS
 from scheduler.simulate.admission.errors import Rejection
@@ -32,9 +35,11 @@ if TYPE_CHECKING:
     from scheduler.api.objects import Pod
     from scheduler.cycle.algorithm import Decision
     from scheduler.cycle.outcome import Failure
+    from scheduler.explain.views import GroupExplanation
     from scheduler.queue.entry import QueuedPod
     from scheduler.simulate.capacity import Reason
     from scheduler.simulate.findings import Finding
+    from scheduler.simulate.gang_copies import GangCopies
     from scheduler.simulate.object_copies import ObjectCopies
     from scheduler.simulate.progress import Progress
     from scheduler.simulate.simulation import Simulation
@@ -72,17 +77,22 @@ class _Failures:
                 short[reason].update(rows.tolist())
         self._first[entry.pod.uid] = _Failed(rejections.message(), tuple(reasons_of(rejections)), short)
 
-    def among(self, pods: Sequence[Pod]) -> _Failed:
-        """Return these pods' earliest failure, preferring one with reasons. Raises ValueError if they have none."""
+    def among(self, pods: Sequence[Pod], otherwise: str) -> _Failed:
+        """Return these pods' earliest failure, preferring one with reasons, or else the message `otherwise`.
+
+        Raises ValueError if there is neither.
+        """
         uids = {pod.metadata.uid for pod in pods}
         if not (found := [failed for uid, failed in self._first.items() if uid in uids]):
+            if otherwise and not any(pod.spec.scheduling_gates for pod in pods):
+                return _Failed(otherwise)
             raise ValueError("its pods are gated by a PreEnqueue plugin or a scheduling gate, or wait for other pods")
         return next((failed for failed in found if failed.reasons), found[0])
 
 
 async def fill_objects(
     simulation: Simulation,
-    copies: ObjectCopies,
+    copies: ObjectCopies | GangCopies,
     progress: Progress,
     *,
     limit: int | None = None,
@@ -99,7 +109,7 @@ async def fill_objects(
     before = after = columns.free()
     where: Counter[str] = Counter()
     placed, most = 0, most_scheduled(limit, at_least, copies.pods)
-    failed, rejected = _Failed(""), False
+    failed, rejected, group = _Failed(""), False, None
     for pods in islice(chain([first], created), most):
         if isinstance(pods, Rejection):
             failed, rejected = _Failed(pods.message), True
@@ -107,7 +117,8 @@ async def fill_objects(
         failures = _Failures()
         stored = await simulation.attempt_all(pods, failures.add)
         if pending := [pod for pod in stored if not pod.spec.node_name]:
-            failed = failures.among(pending)
+            group = _explained(simulation, pending)
+            failed = failures.among(pending, "" if group is None else group.sentence)
             break
         where.update(pod.spec.node_name for pod in stored)
         placed, after = placed + 1, columns.free()
@@ -131,7 +142,17 @@ async def fill_objects(
         message=failed.message,
         rejected=rejected,
         pods_per_copy=copies.pods,
+        group=group,
     )
+
+
+def _explained(simulation: Simulation, pending: Sequence[Pod]) -> GroupExplanation | None:
+    """Return why the gang of these pods waits, without suggestions. Return None if they are in none."""
+    pod = simulation.scheduler.state.info(pending[0])
+    for gangs in gang_explainers(simulation.scheduler):
+        if (key := gangs.group_of(pod)) and (view := in_one_go(gangs.group(key, advise=False))) is not None:
+            return replace(view, time="")
+    return None
 
 
 def _columns(simulation: Simulation, pods: Sequence[Pod]) -> FreeResources:
@@ -151,7 +172,10 @@ def _columns(simulation: Simulation, pods: Sequence[Pod]) -> FreeResources:
         roles[info.shape.body] = pod
     for pod in pods:  # A gang's plugin rejects a pod whose group lacks members.
         simulation.cluster.put(simulation.adopted(pod))
+    profiles = simulation.scheduler.profiles
     for pod in roles.values():
+        if pod.spec.scheduler_name not in profiles:  # The Volcano profile has the same filters.
+            pod = replace(pod, spec=replace(pod.spec, scheduler_name=next(iter(profiles))))
         if (probe := probe_nodes(simulation, pod)) is not None:
             rows.update(probe.feasible.tolist())
     return FreeResources(simulation, requests, np.array(sorted(rows), np.intp))

@@ -7,8 +7,6 @@ from copy import deepcopy
 from itertools import count
 from typing import TYPE_CHECKING, Any, Final
 
-from msgspec.structs import replace
-
 from scheduler.api.objects import PriorityClass
 from scheduler.assembly.errors import ManifestError
 from scheduler.simulate.admission import admitted
@@ -99,8 +97,4 @@ class ObjectCopies:
         """Yield a finding for each object of a copy that the configuration does not read."""
         for item in expansion.objects:
             if decode_generated(item, self._manifests.declared_kinds) is None:
-                finding = unread_finding(document_key(item), item)
-                message = finding.message.replace(
-                    "add --volcano-conf", "--fill does not run Volcano's actions or queues"
-                )
-                yield replace(finding, message=message)
+                yield unread_finding(document_key(item), item)

@@ -11,10 +11,10 @@ import msgspec
 from msgspec.structs import replace
 
 from scheduler.api.owners import controller_of
+from scheduler.explain.groups import gang_explainers
 from scheduler.explain.views import WhyNot
 from scheduler.explain.whynot import explain
 from scheduler.framework.explain.removal import application_of
-from scheduler.framework.names import GANG_SCHEDULING
 from scheduler.simulate.advice.confirmation import NOT_SIMULATED, Confirmation
 
 if TYPE_CHECKING:
@@ -127,6 +127,6 @@ def _pending(scheduler: Scheduler, decision: PodDecision) -> PodInfo | None:
         return None
     namespace, _, name = decision.pod.partition("/")
     entry = scheduler.queue.get(namespace, name)
-    if entry is None or entry.rejectors == {GANG_SCHEDULING}:  # Its message is about the group, not about nodes.
-        return None
+    if entry is None or any(gangs.explains(entry.pod) for gangs in gang_explainers(scheduler)):
+        return None  # A node for one member is of no use: see `pending_gangs`.
     return entry.pod

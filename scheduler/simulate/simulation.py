@@ -202,13 +202,20 @@ class Simulation:
         objects = (*self.cluster.list(NODES), *self.cluster.list(REPLICA_SETS), *self.cluster.list(PODS))
         return workload_outcomes(World(objects, self._world.workloads))
 
-    def _begin(self, progress: Callable[[int, int], None]) -> None:
+    def prepare(self) -> None:
+        """Give the scheduler its objects, so that they can be explained without `run`. Do not call `run` afterwards."""
+        self._sync()
+
+    def _sync(self) -> None:
         self.cluster.sync()
         for plugin in self._plugins:
             plugin.begin_simulation()
         if self.scheduler.handle is not None:
             for pod in self.cluster.list(PODS):
                 self.scheduler.handle.pod_index.on_finished(None, pod)
+
+    def _begin(self, progress: Callable[[int, int], None]) -> None:
+        self._sync()
         self._kubelets.start()
         total, decided = len(self.scheduler.unscheduled) + len(self._held), self._decisions.last
         self._scheduling.on_attempt = lambda: progress(len(decided), max(len(decided), total))
@@ -274,14 +281,14 @@ class Simulation:
         keys = [key_of(self._add(pod)) for pod in pods]
         own, self._observe = self._observe, observe
         try:
-            await run_until_settled([self._scheduling.step, self._scheduling.time_out], len(keys))
+            await run_until_settled([self._scheduling.step, *self._group_steps(), self._scheduling.time_out], len(keys))
         finally:
             self._observe = own
         return [self.cluster.get(PODS, *key) or pod for key, pod in zip(keys, pods, strict=True)]
 
     def _add(self, pod: Pod) -> Pod:
         stored: Pod = self.cluster.put(self.adopted(pod))
-        if stored.spec.scheduler_name not in self.scheduler.profiles:
+        if stored.spec.scheduler_name not in self._scheduler_names:
             raise ValueError(f"the configuration has no profile for schedulerName {stored.spec.scheduler_name}")
         self._scheduling.on_attempt = lambda: None
         return stored

@@ -87,12 +87,13 @@ class Engine:
         pods: Iterable[PodInfo] = (),
         diagnoses: int | None = None,
         focus: Collection[str] = (),
+        seed: int = 0,
     ) -> SessionResult:
         """Run the actions once. The only lasting effect is that enqueued groups stay enqueued in the cache.
 
         A job gets a turn only while it is `eligible`, but always counts towards shares. `evicting` has the UIDs of
         pods whose deletion is in flight. The `admitted` jobs are enqueued without asking the plugins. A dry run is
-        repeatable and has no effect; for `groups`, `queues` and `pods`, see `JobCache.what_if`.
+        repeatable by `seed` and has no effect; for `groups`, `queues` and `pods`, see `JobCache.what_if`.
 
         With `diagnoses`, only that many of the unchanged jobs that stay blocked get new messages, in addition to those
         in `focus`, which must name every job that `groups` and `pods` change. The decisions are the same.
@@ -115,7 +116,7 @@ class Engine:
                 queues=cache.queues,
                 tasks=cache.tasks,
                 eligible=eligible,
-                random=Random(0) if dry_run else self._handle.random,
+                random=Random(seed) if dry_run else self._handle.random,
                 now=self.clock(),
                 keep_scores=self.keep_scores,
                 blocked=blocked,

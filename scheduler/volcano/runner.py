@@ -64,7 +64,7 @@ class VolcanoRunner(GroupScheduler):
     """
 
     api_group = VOLCANO_GANGS
-    group_explainer_path = "scheduler.volcano.explain.explainer:make"
+    group_explainer_path = "scheduler.volcano.explain.explainer:GroupExplainer"
 
     def __init__(
         self, scheduler: Scheduler, conf: VolcanoConf, name: str, clock: Callable[[], float] = time.monotonic

@@ -78,6 +78,8 @@ async def test_a_member_that_fits_is_explained_by_its_group():
     evaluation = Evaluator(rig.scheduler).explain(rig.queue.get("default", "train-0").pod)
     text = str(story(explain(view, time=evaluation.time, decision=view.latest, evaluation=evaluation)))
     assert view.queue == "backoff"
-    assert "it is waiting for its group" in text
-    assert "PodGroup default/train has minCount 2 (existing: 2, scheduled: 0)" in text
-    assert "member train-1 did not fit: 0/1 nodes are available: 1 Insufficient cpu." in text
+    assert "default/train-0 fits on a, but waits for the rest of its group" in text
+    assert "default/train cannot start: it needs 2 members, and 1 found room." in text
+    note = Evaluator(rig.scheduler).evaluate(rig.queue.get("default", "train-0").pod).decision.incomplete
+    assert "PodGroup default/train has minCount 2 (existing: 2, scheduled: 0)" in note
+    assert "member train-1 did not fit: 0/1 nodes are available: 1 Insufficient cpu." in note

@@ -53,7 +53,7 @@ def test_each_copy_has_its_own_pod_group():
 
 def test_reports_a_pod_group_that_nothing_reads():
     (finding,) = copies_of(sample("PyTorchJob", runPolicy={"schedulingPolicy": {"queue": "q"}}), kinds=[]).findings
-    assert finding.message.endswith("is not simulated; --fill does not run Volcano's actions or queues")
+    assert finding.message.endswith("is not simulated; add --volcano-conf")
 
 
 @pytest.mark.parametrize(("kind", "reason"), [("TrainJob", "lacks its ClusterTrainingRuntime x"), ("CronJob", "")])

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from scheduler.api.quantity_display import exact_quantity
 from scheduler.cli.simulate.findings import print_structured
+from scheduler.cli.simulate.groups import waiting_parts
 from scheduler.cli.simulate.output import STRUCTURED
 from scheduler.explain.text.grid import Grid, Part, Styled, show
 from scheduler.simulate.capacity import DEVICES
@@ -44,7 +45,10 @@ def _table(filling: Filling, changes: Sequence[str], *, wide: bool = False) -> N
     parts: list[Part] = [Styled(_headline(filling), "bold")]
     if filling.pods_per_copy:
         failure = f" The next fails: {filling.message}" if filling.ended and not filling.rejected else ""
+        failure = failure if filling.group is None else " The next fails:"
         parts.append(Styled(f"A copy has {counted(filling.pods_per_copy, 'pod')}.{failure}"))
+    if filling.group is not None:
+        parts += waiting_parts([filling.group], wide=wide)
     if filling.room and filling.fitted_at_first:
         parts += [Styled(""), _room(filling.room)]
     if filling.reasons:

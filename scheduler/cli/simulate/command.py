@@ -18,12 +18,14 @@ if TYPE_CHECKING:
     from scheduler.cli.simulate.checks import Checks
     from scheduler.cli.simulate.inputs import Given
     from scheduler.cli.simulate.variants import Setting
+    from scheduler.explain.views import GroupExplanation
     from scheduler.simulate.capacity import Filling
     from scheduler.simulate.decisions import PodDecision
     from scheduler.simulate.findings import Finding
     from scheduler.simulate.html_report import Report
     from scheduler.simulate.outcomes import WorkloadOutcome
     from scheduler.simulate.progress import Progress
+    from scheduler.simulate.simulation import Simulation
     from scheduler.simulate.verdict import CheckResult, Verdict
     from scheduler.simulate.world import World
 
@@ -169,6 +171,7 @@ def _run_placement(
     ]
     checks.add(world, simulation, decisions)
     checks.extend(list(strategy_notes(simulation.all_findings, reruns)))
+    pod_groups, decisions = _explain_gangs(setting, configs[0], world, simulation, decisions)
     if namespace.output != "table":
         decisions = with_devices(simulation.cluster, decisions)
     workloads = simulation.workloads() if namespace.output in (*STRUCTURED, "html") else None
@@ -185,9 +188,27 @@ def _run_placement(
         # The version warning has its own banner.
         notes = [note for note in input_notes(setting.manifests) if not note.startswith("berth: warning: ")]
         summary = summarize(decisions, checks.findings, workloads or (), verdict=verdict, changes=changes, notes=notes)
-        html = report.document(simulation, decisions, version=setting.manifests.cluster_version, summary=summary).html
-    outcome = Outcome(decisions, changes, html, simulation.volcano, checks.findings, workloads, verdict)
+        version = setting.manifests.cluster_version
+        html = report.document(simulation, decisions, version=version, summary=summary, pod_groups=pod_groups).html
+    outcome = Outcome(decisions, changes, html, simulation.volcano, checks.findings, workloads, verdict, pod_groups)
     return lambda: OUTPUTS[namespace.output](outcome), verdict
+
+
+def _explain_gangs(
+    setting: Setting, given: Given, world: World, simulation: Simulation, decisions: Sequence[PodDecision]
+) -> tuple[Sequence[GroupExplanation], Sequence[PodDecision]]:
+    """Return the explanations of the gangs that still wait, and the decisions with their groups."""
+    if not simulation.scheduler.group_schedulers:
+        return (), decisions
+    from scheduler.cli.suggested_commands import for_selected_cluster
+    from scheduler.simulate.findings import abbreviated
+    from scheduler.simulate.pending_gangs import explain_gangs
+
+    gangs = explain_gangs(simulation, decisions, world, lambda: setting.of_world(world, given))
+    if gangs.skipped:
+        names = abbreviated(list(gangs.skipped))
+        setting.manifests.notes.append(f"Too many groups wait to explain {names}: use berth explain podgroup.")
+    return for_selected_cluster(gangs.explanations, setting.namespace), gangs.decisions
 
 
 def _run_comparison(
@@ -232,7 +253,9 @@ def _run_fill(
     from scheduler.simulate.inputs.manifests import ManifestError
 
     namespace = setting.namespace
-    fill = read_fill(namespace.fill, setting.manifests)
+    fill = read_fill(
+        namespace.fill, setting.manifests, namespace.volcano_scheduler_name if namespace.volcano_confs else None
+    )
     simulation = setting.of_world(world, configs[0])
     findings: list[Finding] = []
 

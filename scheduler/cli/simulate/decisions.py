@@ -119,5 +119,6 @@ def _result(decision: PodDecision) -> dict[str, Any]:
         "message": decision.message,
         "nominatedNode": decision.nominated_node,
         "victims": list(decision.victims),
+        **({"podGroup": decision.pod_group} if decision.pod_group else {}),
         **({"devices": msgspec.to_builtins(list(decision.devices))} if decision.devices else {}),
     }

@@ -1,4 +1,4 @@
-"""Reads the file of `--fill`: a pod, a workload, or an object of a described kind."""
+"""Reads the file of `--fill`: a pod, a workload, a gang, or an object of a described kind."""
 
 from __future__ import annotations
 
@@ -6,9 +6,11 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from scheduler.api.objects import Pod
-from scheduler.api.resources import resource_of
+from scheduler.api.resources import CustomObject, resource_of
+from scheduler.cli.simulate.fill_gangs import gang_in
 from scheduler.simulate.capacity import fill
 from scheduler.simulate.findings import Finding, FindingKind
+from scheduler.simulate.gang_kinds import GROUP_KINDS
 from scheduler.simulate.inputs.described import unread_finding
 from scheduler.simulate.inputs.manifests import ManifestError, Manifests, read_manifests
 from scheduler.simulate.object_capacity import fill_objects
@@ -23,14 +25,22 @@ if TYPE_CHECKING:
     from scheduler.simulate.workloads import Workload
 
 
-def read_fill(path: str, manifests: Manifests) -> Callable[..., Awaitable[Filling]]:
+def read_fill(path: str, manifests: Manifests, volcano_name: str | None = None) -> Callable[..., Awaitable[Filling]]:
     """Return `fill` or `fill_objects`, bound to what the file holds. Raises ManifestError.
 
-    The file's findings are added to `manifests`.
+    The file's findings are added to `manifests`. `volcano_name` is None without a Volcano profile.
     """
     found = read_fill_file(path, manifests)
     described = [each for each in found.custom.objects.values() if found.custom.is_described(each.value)]
     if not described:
+        try:
+            gang = gang_in(found, manifests, volcano_name)
+        except ValueError as exc:
+            raise ManifestError(f"{path}: {exc}") from exc
+        if gang is not None:
+            others = (item for item in found.objects if not isinstance(item, CustomObject))
+            manifests.findings += [*found.findings, *_ignored(path, others)]
+            return partial(fill_objects, copies=gang)
         pod, workload = template_in(path, found, manifests)
         return partial(fill, pod=pod, workload=workload)
     objects, workloads = found.as_read()
@@ -50,7 +60,12 @@ def read_fill_file(path: str, manifests: Manifests) -> Manifests:
     found, custom = Manifests(), manifests.custom
     found.namespace = manifests.namespace
     found.custom = custom.with_objects(custom.used_objects())
-    read_manifests([path], over=found).declare([])
+    read_manifests([path], over=found)
+    documents = {(value["apiVersion"], value["kind"]) for _, value in found.undeclared()}
+    jobs = (kind for kind in manifests.declared_kinds if kind.resource.group == "batch.volcano.sh")
+    found.declare(
+        [one for one in (*GROUP_KINDS.values(), *jobs) if (one.resource.api_version, one.resource.kind) in documents]
+    )
     return found
 
 

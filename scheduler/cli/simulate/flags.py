@@ -206,7 +206,7 @@ def _add_filling(group: argparse._ArgumentGroup) -> None:
         "--fill",
         default="",
         metavar="POD.yaml",
-        help="report how many copies of this pod, workload's pod or operator's object fit, where, and what limits them",
+        help="report how many copies of this pod, workload's pod, gang or operator's object fit, and what limits them",
     )
     group.add_argument(
         "--fill-limit",

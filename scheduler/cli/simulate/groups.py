@@ -4,12 +4,17 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
+
 from scheduler.explain.text.grid import Grid, Part, Styled
-from scheduler.explain.text.groups import queue_parts
+from scheduler.explain.text.groups import group_parts, queue_parts
 from scheduler.explain.views import QueueList
 from scheduler.simulate.findings import counted
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from scheduler.explain.views import GroupExplanation
     from scheduler.simulate.group_report import GroupOutcome, GroupReport
 
 
@@ -22,6 +27,12 @@ def report_parts(report: GroupReport) -> list[Part]:
     columns = ("PODGROUP", "QUEUE", "PHASE", "MIN", "PLACED", "PENDING", "MESSAGE")
     groups: list[Part] = [Styled(""), Grid(columns, rows, frozenset({3, 4, 5}))] if rows else []
     return [*groups, Styled(""), *_queues_and_evictions(report)]
+
+
+def waiting_parts(views: Sequence[GroupExplanation], *, wide: bool) -> list[Part]:
+    """Return the explanation of each waiting gang. Only `wide` has the tables of its members and domains."""
+    shown = (replace(view, queue=None) if wide else replace(view, queue=None, members=(), domains=()) for view in views)
+    return [part for view in shown for part in (Styled(""), *group_parts(view))]
 
 
 def comparison_parts(a: GroupReport, b: GroupReport) -> list[Part]:

@@ -103,8 +103,6 @@ def check_volcano(namespace: argparse.Namespace) -> None:
         raise UsageError("a comparison has two sides: pass two --volcano-conf, or --compare and one")
     for given, flag, reason in (
         (namespace.jsonl, "--jsonl", "each case has its own `conf` key"),
-        (namespace.fill, "--fill", "it counts single pods and would ignore gangs and queues"),
-        (namespace.output == "html", "-o html", "the report shows only ordinary profiles; use -o json"),
         (namespace.anonymize, "--anonymize", "PodGroups, Queues and Jobs cannot be anonymized"),
         (namespace.self_check, "--self-check", "it checks only ordinary profiles"),
     ):

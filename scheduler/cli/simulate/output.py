@@ -10,6 +10,7 @@ import msgspec
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
 
+    from scheduler.explain.views import GroupExplanation
     from scheduler.simulate.decisions import PodDecision
     from scheduler.simulate.findings import Finding
     from scheduler.simulate.group_report import GroupReport
@@ -34,16 +35,20 @@ class Outcome(msgspec.Struct, frozen=True):
     workloads: list[WorkloadOutcome] | None = None
     """None if they were not counted, because the format does not show them."""
     verdict: Verdict | None = None
+    pod_groups: Sequence[GroupExplanation] = ()
+    """The explanations of the gangs that still wait."""
 
     @property
     def summary(self) -> dict[str, object]:
         """The first keys of the structured formats."""
-        fields = {"verdict": self.verdict, "workloads": self.workloads}
+        fields = {"verdict": self.verdict, "workloads": self.workloads, "podGroups": list(self.pod_groups) or None}
         return {key: value for key, value in fields.items() if value is not None}
 
 
 def _table(outcome: Outcome, *, wide: bool = False) -> None:
     from scheduler.cli.simulate import decisions as printing
+    from scheduler.cli.simulate.groups import report_parts, waiting_parts
+    from scheduler.explain.text.grid import show
 
     printing.print_changes(outcome.changes, sys.stdout)
     if outcome.decisions:
@@ -51,10 +56,9 @@ def _table(outcome: Outcome, *, wide: bool = False) -> None:
     else:
         print("No pods to schedule.", file=sys.stderr)
     if outcome.volcano is not None:
-        from scheduler.cli.simulate.groups import report_parts
-        from scheduler.explain.text.grid import show
-
         show(sys.stdout, report_parts(outcome.volcano))
+    if outcome.pod_groups:
+        show(sys.stdout, waiting_parts(outcome.pod_groups, wide=wide))
 
 
 def _wide(outcome: Outcome) -> None:

@@ -148,6 +148,11 @@ class PendingRivals:
                 retried = self._unschedulable.get(pin, {}).values()
                 yield from (rivals for rivals in retried if max(freed, rivals.last_bound) > recently)
 
+    def unschedulable(self) -> Iterator[Rivals]:
+        """Yield the pods that their scheduler has rejected, and that it retries when there is new room."""
+        for by_key in self._unschedulable.values():
+            yield from by_key.values()
+
     def _add(self, pod: PodInfo, *, fresh: bool) -> None:
         rivals = Rivals(pod, fresh=fresh)
         index = self._fresh if fresh else self._unschedulable

@@ -26,19 +26,23 @@ def queue_parts(view: QueueList) -> list[Part]:
 
 
 def group_parts(view: GroupExplanation) -> list[Part]:
-    """Render a group's verdict, blockers, members, queue and suggestions."""
+    """Render a group's verdict, blockers, domains, members, queue and suggestions."""
     parts: list[Part] = [Styled(f"{view.sentence}.", "bold")]
     parts += [Styled(f"{one.plugin}: {one.sentence}" if one.plugin else one.sentence) for one in view.blockers]
+    parts += [Styled(f"{fact.removesuffix('.')}.") for fact in view.facts]
+    if view.domains:
+        parts += [Styled(""), *_domain_parts(view)]
     if view.members:
         rows = [_member_row(members) for members in view.members]
         parts += [Styled(""), Grid(("PODS", "STATE", "NAMES", "REASON"), rows, frozenset((0,)))]
     if view.queue is not None:
         parts += [Styled(""), _queue_grid([view.queue])]
+    goal = f"place {view.member.rpartition('/')[2]}" if view.member else "admit it"
     if view.helps:
-        parts.append(Styled("\nAny one of these would admit it" if view.helps[1:] else "\nThis would admit it", "bold"))
+        parts.append(Styled(f"\n{'Any one of these' if view.helps[1:] else 'This'} would {goal}", "bold"))
         parts += suggestion_lines(view.helps)
     elif view.tried:
-        parts.append(Styled(f"\nNone of the changes tried would admit it ({count(view.tried, 'dry run')})", "yellow"))
+        parts.append(Styled(f"\nNone of the changes tried would {goal} ({count(view.tried, 'dry run')})", "yellow"))
     return parts + [Styled(f"  ({note})", "dim") for note in view.not_tried]
 
 
@@ -53,6 +57,13 @@ def placement_parts(view: GroupPlacement, asked: Sequence[str] = ()) -> list[Par
     return parts + [
         Styled(f"{name} was not among the best nodes, whose scores are recorded", "yellow") for name in missing
     ]
+
+
+def _domain_parts(view: GroupExplanation) -> list[Part]:
+    rows = [(one.name, str(one.nodes), f"{one.fit} of {view.min_member}", one.reason or "-") for one in view.domains]
+    parts: list[Part] = [Grid((view.topology_key, "NODES", "FIT", "NEXT MEMBER"), rows, frozenset((1, 2)))]
+    more = view.domain_count - len(rows)
+    return [*parts, Styled(f"and {more} more, in which no more fit", "dim")] if more else parts
 
 
 def _member_row(members: Members) -> tuple[str, ...]:

@@ -20,6 +20,7 @@ from scheduler.explain.views.decisions import (
 from scheduler.explain.views.groups import (
     Blocker,
     Excess,
+    GroupDomain,
     GroupExplanation,
     GroupHelp,
     GroupPlacement,
@@ -50,6 +51,7 @@ __all__ = [
     "Feasible",
     "Found",
     "FoundPod",
+    "GroupDomain",
     "GroupExplanation",
     "GroupHelp",
     "GroupPlacement",

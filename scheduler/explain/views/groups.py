@@ -72,8 +72,17 @@ class GroupPlacement(View, frozen=True, kw_only=True):
     scores: Mapping[str, Mapping[str, float]] = {}
 
 
+class GroupDomain(View, frozen=True, kw_only=True):
+    """A value of a group's topology key. `fit` members have room on its `nodes`, and `reason` stops the next."""
+
+    name: str
+    nodes: int
+    fit: int
+    reason: str = ""
+
+
 class GroupHelp(View, frozen=True, kw_only=True):
-    """A change with which a dry-run session admitted the group. `kind` and `change` are its machine-readable form."""
+    """A change with which a dry run admitted the group. `kind` and `change` are its machine-readable form."""
 
     kind: str
     sentence: str
@@ -82,11 +91,17 @@ class GroupHelp(View, frozen=True, kw_only=True):
 
 
 class GroupExplanation(View, frozen=True, kw_only=True):
-    """A pod group's outcome in a dry-run session, and the changes that would admit it.
+    """A pod group's outcome in a dry run, and the changes that would admit it.
 
-    `result` is Scheduled, Admitted (the next session binds it, or enqueues it if it has no pods), Pipelined (waits for
-    other pods to leave) or Unschedulable. `tried` counts the dry runs with a change, and `not_tried` says what was
-    skipped. `source` is "simulated" if the command computed it without a running scheduler.
+    `result` is Scheduled, Admitted (its next attempt binds it, or enqueues it if it has no pods), Pipelined (waits for
+    other pods to leave) or Unschedulable. `source` is "simulated" if a command computed it without a running scheduler.
+
+    - `api_group`: the kind of PodGroup. `phase` and `queue` are set only for Volcano's.
+    - `min_member`: its minMember or minCount. `fit`: the members that have a node, or found room for one.
+    - `facts`: why the first member without room fits nowhere beside the others, one sentence each.
+    - `domains`: the best of the `domain_count` values of `topology_key`, if the members must share one.
+    - `member`: the pod that `helps` would place, if they were sought for one.
+    - `tried`: the number of changes tried. `not_tried` says what was skipped.
     """
 
     time: str
@@ -102,3 +117,10 @@ class GroupExplanation(View, frozen=True, kw_only=True):
     helps: tuple[GroupHelp, ...] = ()
     tried: int = 0
     not_tried: tuple[str, ...] = ()
+    api_group: str = ""
+    fit: int = 0
+    facts: tuple[str, ...] = ()
+    topology_key: str = ""
+    domains: tuple[GroupDomain, ...] = ()
+    domain_count: int = 0
+    member: str = ""

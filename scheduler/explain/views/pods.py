@@ -36,7 +36,7 @@ class PodView(View, frozen=True, kw_only=True):
     - `queue`: active, backoff, unschedulable, gated, inFlight, waitingOnPermit, binding, or "" for a bound pod.
     - `waits_for`: the plugins whose events would requeue it.
     - `next_try`: the time of its next automatic retry, if any.
-    - `pod_group`, `placement`: set only for the Volcano profile.
+    - `pod_group`, `pod_group_api`: its PodGroup, and the API group of that. `placement` is set only for Volcano's.
     - `yields_to`: the scheduler whose pending pods the bind waits for.
     """
 
@@ -58,6 +58,7 @@ class PodView(View, frozen=True, kw_only=True):
     pod_group: str = ""
     placement: GroupPlacement | None = None
     yields_to: str = ""
+    pod_group_api: str = ""
 
 
 class PendingGroup(View, frozen=True, kw_only=True):

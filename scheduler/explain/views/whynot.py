@@ -70,7 +70,7 @@ class Evaluation(View, frozen=True, kw_only=True):
     """The decision that the scheduler would make for a pod now, computed without side effects.
 
     `preemption` says whether evictions would make room for an unschedulable pod, and is None if preemption would not be
-    tried. `group` is the explanation of its pod group, for a pod of the Volcano profile.
+    tried. `group` is the explanation of its pod group, for a pending member or a pod of the Volcano profile.
     """
 
     time: str

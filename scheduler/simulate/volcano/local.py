@@ -1,9 +1,10 @@
-"""Loads files or a live cluster into a Volcano profile in memory, for commands that explain it."""
+"""Loads files or a live cluster into a simulation that does not run, for commands that explain its gangs and queues."""
 
 from __future__ import annotations
 
 import asyncio
-from typing import TYPE_CHECKING
+from functools import partial
+from typing import TYPE_CHECKING, Any, cast
 
 from scheduler.assembly.configuration import all_plugins
 from scheduler.assembly.errors import ManifestError
@@ -13,6 +14,7 @@ from scheduler.simulate.admission import AdmissionError
 from scheduler.simulate.inputs.live import read_cluster, read_kinds
 from scheduler.simulate.inputs.live_described import add_described
 from scheduler.simulate.inputs.manifests import Manifests, read_manifests
+from scheduler.simulate.simulation import Simulation
 from scheduler.simulate.volcano.inputs import check_objects, with_volcano_kinds
 from scheduler.simulate.volcano.simulation import VolcanoSimulation
 from scheduler.simulate.whatif.scale import make_missing_pods
@@ -22,7 +24,75 @@ from scheduler.volcano.model.task import job_key
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
+    from scheduler.api.kinds import Kind
+    from scheduler.config.types import KubeSchedulerConfiguration
     from scheduler.config.volcano.types import VolcanoConf
+
+
+class LocalInput:
+    """The objects of files, or of the cluster of a kubeconfig and a context, or both. Methods raise ManifestError.
+
+    `note` receives remarks on the input, such as kinds that were skipped.
+    """
+
+    def __init__(self, paths: Sequence[str], cluster: tuple[str, str] | None, note: Callable[[str], object]) -> None:
+        self._cluster, self._note = cluster, note
+        self.manifests = manifests = Manifests()
+        if cluster is not None:
+            live = asyncio.run(read_cluster(*cluster, finished_members=True, creation=bool(paths)))
+            manifests.notes += live.notes
+            for item in live.objects:
+                manifests.add("the cluster", item)
+            for workload in live.workloads:
+                manifests.add_workload(workload)
+            manifests.namespace = live.namespace
+        read_manifests(paths, over=manifests)
+        if cluster is not None and paths:
+            add_described(manifests, *cluster)
+
+    def world(self, kinds: Sequence[Kind[Any]], volcano_name: str) -> World:
+        """Add the objects of the declared `kinds`, and return a world with the pods of all workloads. Call it once."""
+        manifests = self.manifests
+        custom, notes = asyncio.run(read_kinds(*self._cluster, kinds)) if self._cluster is not None else ([], [])
+        manifests.notes += notes
+        manifests.declare(kinds, custom)
+        check_objects(manifests, volcano_name)
+        world = World(manifests.objects, manifests.workloads.values())
+        try:
+            manifests.notes += make_missing_pods(world)
+        except (AdmissionError, ChangeError) as exc:
+            raise ManifestError(str(exc)) from exc
+        for remark in (*manifests.notes, *manifests.findings, *world.findings):
+            self._note(str(remark))
+        for one in world.rollouts.values():
+            self._note(f"{one.title}: its rollout is not simulated; use berth simulate")
+        return world
+
+    def simulation(
+        self,
+        world: World,
+        config: KubeSchedulerConfiguration,
+        gates: FeatureGates,
+        conf: VolcanoConf | None,
+        volcano_name: str,
+        *,
+        takes_all: bool = False,
+    ) -> Simulation:
+        """Return a prepared simulation, with a Volcano profile if there is a `conf`."""
+        build: Callable[..., Simulation] = Simulation
+        if conf is not None:
+            build = partial(VolcanoSimulation, conf=conf, name=volcano_name, workloads=world.workloads)
+        options = {"world": world, "registry": all_plugins(), "gates": gates, "takes_all": takes_all, "seed": 0}
+        try:
+            simulation = build(world.objects(), config, **options)
+        except (AdmissionError, ChangeError) as exc:
+            raise ManifestError(str(exc)) from exc
+        simulation.prepare()
+        if isinstance(simulation, VolcanoSimulation):
+            withheld = simulation.jobs.uncreated(simulation.cluster, before_enqueue=True)
+            for text in dict.fromkeys(f"Pods of {job_key(pod)} are not created: {reason}." for pod, reason in withheld):
+                self._note(text)
+        return simulation
 
 
 def load_simulation(
@@ -33,49 +103,7 @@ def load_simulation(
     cluster: tuple[str, str] | None = None,
     note: Callable[[str], object] = lambda _text: None,
 ) -> VolcanoSimulation:
-    """Return a synced simulation that has run no session, but already has the pods of its Jobs. Raises ManifestError.
-
-    `cluster` is a kubeconfig and a context. `note` receives remarks on the input, such as kinds that were skipped.
-    """
-    manifests, kinds = Manifests(), with_volcano_kinds(())
-    if cluster is not None:
-        live = asyncio.run(read_cluster(*cluster, finished_members=True, creation=bool(paths)))
-        custom, notes = asyncio.run(read_kinds(*cluster, kinds))
-        manifests.notes += [*live.notes, *notes]
-        for item in (*live.objects, *custom):
-            manifests.add("the cluster", item)
-        for workload in live.workloads:
-            manifests.add_workload(workload)
-        manifests.namespace = live.namespace
-    read_manifests(paths, over=manifests)
-    if cluster is not None and paths:
-        add_described(manifests, *cluster)
-    manifests.declare(kinds)
-    check_objects(manifests, name)
-    world = World(manifests.objects, manifests.workloads.values())
-    gates = FeatureGates()
-    try:
-        manifests.notes += make_missing_pods(world)
-        simulation = VolcanoSimulation(
-            world.objects(),
-            default_config(feature_gates=gates),
-            conf=conf,
-            name=name,
-            workloads=world.workloads,
-            world=world,
-            registry=all_plugins(),
-            gates=gates,
-            seed=0,
-        )
-    except (AdmissionError, ChangeError) as exc:
-        raise ManifestError(str(exc)) from exc
-    for remark in (*manifests.notes, *manifests.findings, *world.findings):
-        note(str(remark))
-    for workload in world.rollouts.values():
-        note(f"{workload.kind} {workload.namespace}/{workload.name}: its rollout is not simulated; use berth simulate")
-    simulation.cluster.sync()
-    simulation.create_job_pods(before_enqueue=True)
-    withheld = simulation.jobs.uncreated(simulation.cluster, before_enqueue=True)
-    for text in dict.fromkeys(f"Pods of {job_key(pod)} are not created: {reason}." for pod, reason in withheld):
-        note(text)
-    return simulation
+    """Return a synced simulation that has run no session, but already has the pods of its Jobs. See `LocalInput`."""
+    found, gates = LocalInput(paths, cluster, note), FeatureGates()
+    world = found.world(with_volcano_kinds(()), name)
+    return cast("VolcanoSimulation", found.simulation(world, default_config(feature_gates=gates), gates, conf, name))

@@ -106,6 +106,11 @@ class VolcanoSimulation(Simulation):
     def _scheduler_names(self) -> set[str]:
         return {*super()._scheduler_names, self._name}
 
+    def prepare(self) -> None:
+        """Also create the pods of Jobs, which would otherwise wait until their groups are enqueued."""
+        super().prepare()
+        self.create_job_pods(before_enqueue=True)
+
     def _group_steps(self) -> list[Step]:
         return [self._run_controllers, self._run_session]
 

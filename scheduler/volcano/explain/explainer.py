@@ -10,12 +10,15 @@ from msgspec.structs import replace
 
 from scheduler.api.times import format_time
 from scheduler.api.volcano import GROUP_NAME
-from scheduler.explain.views import Blocker, Decision, Evaluation, GroupExplanation, QueueList, Summary
-from scheduler.volcano.explain.outcome import FITS, GATED, SCHEDULED, UNSCHEDULABLE
+from scheduler.explain.groups import FITS, GATED, MAX_DRY_RUNS, SCHEDULED, UNSCHEDULABLE, GangExplainer
+from scheduler.explain.views import Blocker, Evaluation, GroupExplanation, QueueList
+from scheduler.gangs.explain.competitors import Competitors
+from scheduler.gangs.explain.misfit import misfit_facts
 from scheduler.volcano.explain.queues import queue_views
 from scheduler.volcano.explain.search import Search
 from scheduler.volcano.explain.trial import dry_run
 from scheduler.volcano.model.job import NO_GROUP
+from scheduler.volcano.model.task import TaskStatus
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -30,8 +33,8 @@ if TYPE_CHECKING:
 UNGROUPED: Final = f"no controller has created a PodGroup for it (annotation {GROUP_NAME})"
 
 
-class GroupExplainer:
-    """Explains with dry-run sessions. Run each step between attempts. `seconds` limits a search for suggestions."""
+class GroupExplainer(GangExplainer):
+    """Explains with dry-run sessions."""
 
     def __init__(
         self,
@@ -39,22 +42,50 @@ class GroupExplainer:
         runner: VolcanoRunner,
         clock: Callable[[], float] = time.time,
         seconds: float = math.inf,
+        *,
+        dry_runs: int = MAX_DRY_RUNS,
+        replay: bool = False,
     ) -> None:
-        self._state = scheduler.state
+        super().__init__(scheduler, runner, clock, seconds, dry_runs=dry_runs, replay=replay)
         self._runner = runner
-        self._clock = clock
-        self._seconds = seconds
+        self._competitors = Competitors(scheduler, replay=replay)
+
+    def group_of(self, pod: PodInfo) -> str:
+        """Return the job of a pod of this profile."""
+        task = self._runner.cache.tasks.get(pod.uid)
+        return task.job if task is not None and self.explains(pod) else ""
+
+    def explains(self, pod: PodInfo) -> bool:
+        """Return whether the pod is this profile's. Even a placed one has no ordinary evaluation."""
+        return pod.scheduler_name == self._runner.name
+
+    def owns(self, key: str) -> bool:
+        """Return whether sessions consider the job."""
+        cache = self._runner.cache
+        cache.refresh()
+        return key in cache.jobs and cache.is_ours(cache.jobs[key])
+
+    def waiting(self) -> dict[str, list[PodInfo]]:
+        """Return the pending pods of each job that has any, or that is not enqueued."""
+        cache = self._runner.cache
+        cache.refresh()
+        return {
+            key: pods
+            for key, job in cache.jobs.items()
+            if cache.is_ours(job)
+            and ((pods := [task.pod for task in job.with_status(TaskStatus.PENDING)]) or job.is_pending())
+        }
 
     def queues(self) -> QueueList:
         """Return all queues, with the deserved shares of the last session, or of a dry run if there was none."""
         runner = self._runner
         runner.cache.refresh()
         views = queue_views(runner, runner.last or runner.engine.run_session(dry_run=True))
-        return QueueList(time=format_time(self._clock()), queues=tuple(views.values()))
+        return QueueList(time=format_time(self.options.clock()), queues=tuple(views.values()))
 
     def group(self, key: str, *, advise: bool = True) -> Steps[GroupExplanation | None]:
         """Explain the group namespace/name. Return None if it is unknown or belongs to another scheduler."""
-        outcome = dry_run(self._state, self._runner, key)
+        outcome = self._dry_run(key)
         if outcome is None:
             return None
         view = self.describe(outcome)
@@ -65,29 +96,18 @@ class GroupExplainer:
     def evaluate(self, pod: PodInfo) -> Steps[Evaluation]:
         """Explain a pod through its group. Suggestions are changes that place this pod."""
         task = self._runner.cache.tasks.get(pod.uid)
-        outcome = dry_run(self._state, self._runner, task.job) if task and not self._runner.blocked else None
+        outcome = self._dry_run(task.job) if task and not self._runner.blocked else None
         group = self.describe(outcome) if outcome else None
         if pod.node_name:
-            result, node, text = SCHEDULED, pod.node_name, f"is on {pod.node_name}"
+            prospect = SCHEDULED, pod.node_name, f"is on {pod.node_name}"
         elif task is None or outcome is None or group is None:
             why = UNGROUPED if task is None else "its PodGroup belongs to another scheduler"
-            result, node, text = UNSCHEDULABLE, "", f"waits: {self._runner.blocked or why}"
+            prospect = UNSCHEDULABLE, "", f"waits: {self._runner.blocked or why}"
         else:
-            result, node, text = _prospect(outcome, task)
+            prospect = _prospect(outcome, task)
             if not outcome.places(task):
-                group = yield from self._advise(group, outcome, task)
-        now, message = format_time(self._clock()), f"{pod.key} {text}"
-        summary = Summary(
-            id=0,
-            time=now,
-            pod=pod.key,
-            uid=pod.uid,
-            profile=pod.scheduler_name,
-            result=result,
-            node=node,
-            message=message,
-        )
-        return Evaluation(time=now, decision=Decision(summary=summary), group=group)
+                group = yield from self._advise(replace(group, member=pod.key), outcome, task)
+        return self._evaluation(pod, prospect, group)
 
     def describe(self, outcome: Outcome) -> GroupExplanation:
         """Return the explanation of an outcome, without suggestions."""
@@ -95,7 +115,7 @@ class GroupExplainer:
         exists = job.group is not NO_GROUP
         backoff = self._runner.retries.reason(job.key)
         return GroupExplanation(
-            time=format_time(self._clock()),
+            time=format_time(self.options.clock()),
             group=job.key,
             result=outcome.verdict(),
             sentence=outcome.sentence(),
@@ -104,15 +124,36 @@ class GroupExplainer:
             queue=replace(queue_views(self._runner, outcome.session)[job.queue], waiting=()) if exists else None,
             blockers=outcome.blockers() + ((Blocker(sentence=backoff, limit="backoff"),) if backoff else ()),
             members=outcome.members(),
+            api_group=self.api_group,
+            fit=outcome.fit,
+            facts=self._facts(outcome),
         )
 
     def _advise(self, view: GroupExplanation, outcome: Outcome, member: Task | None) -> Steps[GroupExplanation]:
         if outcome.job.error:
             return view
-        deadline = time.monotonic() + self._seconds - outcome.session.seconds
-        search = Search(self._state, self._runner, outcome, member, deadline)
-        helps = yield from search.run()
-        return replace(view, helps=helps, tried=search.tried, not_tried=tuple(search.notes.values()))
+        deadline = time.monotonic() + self.options.seconds - outcome.session.seconds
+        search = Search(
+            self._state,
+            self._runner,
+            outcome,
+            member,
+            deadline,
+            competitors=self._competitors,
+            dry_runs=self.options.dry_runs,
+        )
+        return (yield from search.advise(view))
+
+    def _dry_run(self, key: str) -> Outcome | None:
+        return dry_run(self._state, self._runner, key, competitors=self._competitors)
+
+    def _facts(self, outcome: Outcome) -> tuple[str, ...]:
+        if not any(outcome.state_of(task)[0] == UNSCHEDULABLE for task in outcome.pending):
+            return ()
+        engine = self._runner.engine
+        ahead = [(one.pod, one.node) for one in outcome.session.binds.values() if one.job != outcome.job.key]
+        with self._competitors.placed(0, changed=False):
+            return misfit_facts(self._state, engine.profile, outcome.misfit(self._state), ahead)
 
 
 def _prospect(outcome: Outcome, task: Task) -> tuple[str, str, str]:

@@ -3,26 +3,32 @@
 from __future__ import annotations
 
 import math
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
 from scheduler.api.meta import ObjectMeta
-from scheduler.api.owners import controller_of
 from scheduler.api.quantity import milli_value, value
 from scheduler.api.resource_names import CPU
 from scheduler.api.volcano import OPEN, PodGroup, PodGroupSpec
 from scheduler.framework.explain.kubectl import Command, patch
 from scheduler.framework.explain.suggestion import Suggestion
 from scheduler.framework.explain.wording import listed, quantity
+from scheduler.gangs.explain.changes import (
+    Candidate,
+    Change,
+    drop_min_resources,
+    lower_min_member,
+    patch_group,
+    with_spec,
+)
 from scheduler.volcano.explain.queues import amounts, lineage
-from scheduler.volcano.explain.trial import Candidate, Change
-from scheduler.volcano.kinds import RESOURCE_QUOTAS
+from scheduler.volcano.kinds import POD_GROUPS, RESOURCE_QUOTAS
 from scheduler.volcano.model.job import NO_GROUP
 from scheduler.volcano.model.resource import EMPTY, Resource
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator, Mapping
+    from collections.abc import Iterator, Mapping
 
     from scheduler.api.volcano import Queue
     from scheduler.cache.state import ClusterState
@@ -57,7 +63,7 @@ def queue_candidates(outcome: Outcome, usage: Mapping[str, QueueView]) -> Iterat
         return Change(
             text,
             {"queue": name, "weight": str(weight + step)},
-            queues={name: _set(weight=weight + step)},
+            queues={name: with_spec(weight=weight + step)},
             kubectl=_patch_queue(name, weight=weight + step),
         )
 
@@ -68,7 +74,7 @@ def queue_candidates(outcome: Outcome, usage: Mapping[str, QueueView]) -> Iterat
 
 def group_candidates(outcome: Outcome, state: ClusterState) -> Iterator[Candidate]:
     """Propose creating the PodGroup or editing its spec."""
-    job, spec = outcome.job, outcome.group.spec
+    job = outcome.job
     if outcome.group is NO_GROUP:
         size = len(job.tasks)
         new = PodGroup(metadata=ObjectMeta(name=job.name, namespace=job.namespace), spec=PodGroupSpec(min_member=size))
@@ -76,19 +82,10 @@ def group_candidates(outcome: Outcome, state: ClusterState) -> Iterator[Candidat
         yield Candidate.fixed("createPodGroup", Change(text, {"minMember": str(size)}, group=lambda _: new))
         return
 
-    def smaller(step: int) -> Change:
-        size = spec.min_member - step
-        text = f"lowering minMember from {spec.min_member} to {size}"
-        return Change(
-            text, {"minMember": str(size)}, group=_set(min_member=size), kubectl=_patch_group(outcome, minMember=size)
-        )
-
     if outcome.pending:
-        yield Candidate("lowerMinMember", "", smaller, spec.min_member - 1)
+        yield lower_min_member(POD_GROUPS, outcome.group)
         if any(hold.stage == "enqueue" for hold in outcome.holds):
-            commands = _patch_group(outcome, minResources=None)
-            change = Change("removing minResources", {}, _set(min_resources=None), kubectl=commands)
-            yield Candidate.fixed("dropMinResources", change)
+            yield drop_min_resources(POD_GROUPS, outcome.group)
     yield from _raise_priority(outcome, state)
     if any(one.queue or one.limit == "QueueNotFound" for one in outcome.blockers()):
         session = outcome.session
@@ -96,7 +93,7 @@ def group_candidates(outcome: Outcome, state: ClusterState) -> Iterator[Candidat
         others = sorted(session.queues.keys() - parents - {outcome.queue}, key=lambda n: (session.queues[n].share, n))
         for name in others[:_OTHER_QUEUES]:
             yield Candidate.fixed(
-                "useQueue", Change(f"submitting it to queue {name}", {"queue": name}, _set(queue=name))
+                "useQueue", Change(f"submitting it to queue {name}", {"queue": name}, with_spec(queue=name))
             )
 
 
@@ -138,7 +135,7 @@ def _raise_limit(outcome: Outcome, queue: QueueView, field: str, written: Mappin
         return Change(
             text,
             {"queue": queue.name, **new},
-            queues={queue.name: _set(**{field: {**written, **new}})},
+            queues={queue.name: with_spec(**{field: {**written, **new}})},
             kubectl=_patch_queue(queue.name, **{field: new}),
         )
 
@@ -158,8 +155,8 @@ def _raise_priority(outcome: Outcome, state: ClusterState) -> Iterator[Candidate
         return Change(
             text,
             {"priorityClassName": name},
-            group=_set(priority_class_name=name),
-            kubectl=_patch_group(outcome, priorityClassName=name),
+            group=with_spec(priority_class_name=name),
+            kubectl=patch_group(POD_GROUPS, outcome.group.metadata, priorityClassName=name),
         )
 
     yield Candidate("raisePriority", "", change, len(higher))
@@ -167,19 +164,6 @@ def _raise_priority(outcome: Outcome, state: ClusterState) -> Iterator[Candidate
 
 def _patch_queue(name: str, **spec: object) -> list[Command]:
     return [patch("queues.scheduling.volcano.sh", name, {"spec": spec})]
-
-
-def _patch_group(outcome: Outcome, **spec: object) -> list[Command]:
-    """Return the command that edits the PodGroup, or none if its controller could revert the edit."""
-    meta = outcome.group.metadata
-    if controller_of(meta) is not None:
-        return []
-    return [patch("podgroups.scheduling.volcano.sh", meta.name, {"spec": spec}, namespace=meta.namespace)]
-
-
-def _set(**fields: object) -> Callable[[Any], Any]:
-    """Return an edit that sets fields of an object's spec."""
-    return lambda item: replace(item, spec=replace(item.spec, **fields))
 
 
 def _opened(queue: Queue) -> Queue:

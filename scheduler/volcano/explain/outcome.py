@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from typing import TYPE_CHECKING, Final
 
+from scheduler.api.objects import Pod
 from scheduler.api.volcano import COMPLETED, PENDING
+from scheduler.explain.groups import ADMITTED, FITS, GATED, NOT_TRIED, PIPELINED, PLACED, SCHEDULED, UNSCHEDULABLE
 from scheduler.explain.views import Blocker, Excess, Members
 from scheduler.framework.explain.wording import count, quantity, resource_word
-from scheduler.volcano.explain.queues import MAX_NAMES, amounts, lineage
+from scheduler.gangs.explain.members import member_views
+from scheduler.gangs.explain.misfit import Misfit
+from scheduler.volcano.explain.queues import amounts, lineage
 from scheduler.volcano.model.resource import Resource
 from scheduler.volcano.model.result import INVALID_HIERARCHY
 from scheduler.volcano.model.task import TaskStatus
@@ -16,17 +19,10 @@ from scheduler.volcano.model.task import TaskStatus
 if TYPE_CHECKING:
     from collections.abc import Container
 
+    from scheduler.cache.state import ClusterState
     from scheduler.volcano.model.job import Job
     from scheduler.volcano.model.result import Hold, SessionResult
     from scheduler.volcano.model.task import Task
-
-SCHEDULED: Final = "Scheduled"
-ADMITTED: Final = "Admitted"
-PIPELINED: Final = "Pipelined"
-UNSCHEDULABLE: Final = "Unschedulable"
-FITS: Final = "Fits"
-GATED: Final = "Gated"
-NOT_TRIED: Final = "NotTried"
 
 _STATES: Final = {
     TaskStatus.UNKNOWN: "Unknown",
@@ -49,6 +45,8 @@ class Outcome:
     def __init__(self, job: Job, session: SessionResult, assumed: Container[str]) -> None:
         self.job = job
         self.session = session
+        self.ahead = 0
+        """The number of other profiles' pods that a dry run placed before the session."""
         self._result = result = session.jobs.get(job.key)
         self.group = result.group if result else job.group
         self.queue = result.queue if result else job.queue
@@ -59,6 +57,24 @@ class Outcome:
         pending = (task for task in job.with_status(TaskStatus.PENDING) if task.uid not in assumed)
         self.pending = sorted(pending, key=lambda task: (task.index or 0, task.pod.name))
         self._needed = max(self.group.spec.min_member, 1)
+
+    @property
+    def fit(self) -> int:
+        """The number of members that are placed or found room."""
+        return self._ready + sum(self.state_of(task)[0] in (FITS, PIPELINED) for task in self.pending)
+
+    def misfit(self, state: ClusterState) -> Misfit:
+        """Return the first member that found no room, or an empty pod for a group without pending members."""
+        states = {task.uid: self.state_of(task)[0] for task in self.pending}
+        task = min(self.pending, key=lambda t: (states[t.uid] != UNSCHEDULABLE, states[t.uid] == FITS), default=None)
+        pod = task.pod if task else state.info(Pod())
+        return Misfit(
+            pod,
+            pending=[other.pod for other in self.pending],
+            peers=[(one.pod, one.node) for one in self.waiting.values() if one.node and one.pod.uid != pod.uid],
+            requests=amounts(task.request) if task else {},
+            demand=sum(max(len(job.waiting), job.unready, 1) for job in self.session.jobs.values()),
+        )
 
     def places(self, task: Task) -> bool:
         """Return whether the session bound a pending member or kept a node for it."""
@@ -99,14 +115,14 @@ class Outcome:
         states = [self.state_of(task)[0] for task in self.pending]
         if set(states) <= {NOT_TRIED, GATED}:
             return f"{job.key} cannot start"
-        fit = self._ready + states.count(FITS)
+        fit = self.fit
         roles = "" if fit < self._needed else ", but not enough for each role in minTaskMember"
         return f"{job.key} cannot start: it needs {count(self._needed, 'member')}, and {fit} found room{roles}"
 
     def state_of(self, task: Task) -> tuple[str, str]:
         """Return a member's state, as in `Members`, and the reason for it."""
         if task.status is not TaskStatus.PENDING or task.uid in self._binding:
-            return _STATES.get(task.status, "Placed"), ""
+            return _STATES.get(task.status, PLACED), ""
         if task.gated:
             return GATED, f"waiting for scheduling gates: {', '.join(task.pod.gates)}"
         if task.pod.key in self.session.pipelined:
@@ -118,13 +134,7 @@ class Outcome:
 
     def members(self) -> tuple[Members, ...]:
         """Group the members by state and reason."""
-        pods = defaultdict(list)
-        for task in self.job.tasks.values():
-            pods[self.state_of(task)].append(task.pod.key)
-        return tuple(
-            Members(state=state, reason=reason, count=len(keys), pods=tuple(sorted(keys)[:MAX_NAMES]))
-            for (state, reason), keys in sorted(pods.items(), key=lambda item: (item[0][0] == NOT_TRIED, item[0]))
-        )
+        return member_views((task.pod.key, *self.state_of(task)) for task in self.job.tasks.values())
 
     def blockers(self) -> tuple[Blocker, ...]:
         """Return the rules that held back the group or one of its members, one for each limit."""

@@ -11,11 +11,12 @@ from msgspec.structs import replace
 from scheduler.api.selectors import EVERYTHING, Selector
 from scheduler.api.times import format_time
 from scheduler.explain import places
+from scheduler.explain.groups import GATED, PIPELINED, UNSCHEDULABLE
 from scheduler.explain.pending import NOT_TRIED
 from scheduler.explain.pod_view import PENDING
 from scheduler.explain.views import Decision, GroupPlacement, PendingGroup, Summary
 from scheduler.volcano.explain.explainer import UNGROUPED
-from scheduler.volcano.explain.outcome import GATED, PIPELINED, UNSCHEDULABLE, Outcome
+from scheduler.volcano.explain.outcome import Outcome
 from scheduler.volcano.explain.queues import MAX_NAMES
 from scheduler.volcano.model.result import SessionResult
 from scheduler.volcano.model.task import TaskStatus
@@ -59,7 +60,7 @@ class GroupPods:
         if pod is None and view.profile != self._runner.name:
             return view
         task = cache.tasks.get(pod.uid if pod else view.uid)
-        view = replace(view, pod_group=task.job if task else "")
+        view = replace(view, pod_group=task.job, pod_group_api=self._runner.api_group) if task else view
         if pod is None:
             return replace(view, placement=self._placement(view))
         group = self._group(cache.jobs[task.job] if task else None, [pod])

@@ -1,139 +1,79 @@
-"""Searches for changes that admit a group, within a budget of dry-run sessions.
-
-Each candidate is tried at its largest size and then shrunk by bisection. A candidate that only uncovers another
-obstacle is combined with the candidates for that obstacle, if no single change is enough.
-"""
+"""Searches for changes that admit a Volcano group, with a whole session for each dry run."""
 
 from __future__ import annotations
 
-import time
-from typing import TYPE_CHECKING, Final, TypeAlias
+from typing import TYPE_CHECKING
 
-from scheduler.explain.views import GroupHelp
-from scheduler.framework.explain.kubectl import combined, shell_lines
-from scheduler.framework.explain.wording import count
+from scheduler.explain.groups import MAX_DRY_RUNS, UNSCHEDULABLE
+from scheduler.gangs.explain.members import may_depend_on_ties
+from scheduler.gangs.explain.search import ChangeSearch
 from scheduler.volcano.explain.cluster_changes import cluster_candidates
 from scheduler.volcano.explain.object_changes import group_candidates, queue_candidates, quota_candidates
-from scheduler.volcano.explain.outcome import UNSCHEDULABLE
+from scheduler.volcano.explain.outcome import Outcome
 from scheduler.volcano.explain.queues import queue_views
-from scheduler.volcano.explain.trial import Candidate, dry_run
+from scheduler.volcano.explain.trial import dry_run
 
 if TYPE_CHECKING:
+    from collections.abc import Hashable, Sequence
+
     from scheduler.cache.state import ClusterState
-    from scheduler.explain.steps import Steps
-    from scheduler.volcano.explain.outcome import Outcome
+    from scheduler.gangs.explain.changes import Candidate, Change
+    from scheduler.gangs.explain.competitors import Competitors
     from scheduler.volcano.model.task import Task
     from scheduler.volcano.runner import VolcanoRunner
 
-MAX_SESSIONS: Final = 100
-_MAX_COMBINED: Final = 3
-_SHOWN: Final = 6
 
-Sizes: TypeAlias = dict[Candidate, int]
-
-
-class Search:
-    """A search for changes that place `member`, or that admit the group if it is None.
-
-    No session starts after `deadline`, a `time.monotonic` value. `notes` says what was skipped.
-    """
+class Search(ChangeSearch[Outcome]):
+    """A search for changes that place `member`, or that admit the group if it is None."""
 
     def __init__(
-        self, state: ClusterState, runner: VolcanoRunner, baseline: Outcome, member: Task | None, deadline: float
+        self,
+        state: ClusterState,
+        runner: VolcanoRunner,
+        baseline: Outcome,
+        member: Task | None,
+        deadline: float,
+        *,
+        dry_runs: int = MAX_DRY_RUNS,
+        competitors: Competitors | None = None,
     ) -> None:
+        super().__init__(baseline, deadline - 2 * baseline.session.seconds, dry_runs)
         self._state = state
         self._runner = runner
-        self._baseline = baseline
         self._member = member
-        self._deadline = deadline
-        self.tried = 0
-        self.notes: dict[str, str] = {}
+        self._competitors = competitors
 
-    def run(self) -> Steps[tuple[GroupHelp, ...]]:
-        """Return the verified suggestions, yielding before each session."""
-        found: dict[frozenset[str], GroupHelp] = {}
-        frontier: list[tuple[Sizes, Outcome]] = [({}, self._baseline)]
-        for applied, before in frontier:
-            if found or self._exhausted():
-                break
-            for candidate in self._candidates(before):
-                sizes = {**applied, candidate: candidate.largest}
-                kinds = frozenset(one.kind for one in sizes)
-                if candidate in applied or kinds in found or len(found) == _SHOWN:
-                    continue
-                after = yield from self._try(sizes)
-                if after is None:
-                    continue
-                if self._admits(after):
-                    found[kinds] = yield from self._shrink(sizes, after)
-                elif len(sizes) < _MAX_COMBINED and _obstacles(after) != _obstacles(before):
-                    frontier.append((sizes, after))
-        if found:
-            # The cluster changes between steps. A group that now fits anyway would have verified any change.
-            control = dry_run(self._state, self._runner, self._baseline.job.key)
-            if control is None or self._admits(control):
-                self.notes["changed"] = "the group stopped waiting during the search: evaluate it again"
-                return ()
-        return tuple(found.values())
+    def _dry_run(self, changes: Sequence[Change], seed: int) -> Outcome | None:
+        key = self._baseline.job.key
+        return dry_run(self._state, self._runner, key, changes, competitors=self._competitors, seed=seed)
 
     def _candidates(self, outcome: Outcome) -> list[Candidate]:
         candidates = [
             *queue_candidates(outcome, queue_views(self._runner, outcome.session)),
             *quota_candidates(outcome, self._state),
             *group_candidates(outcome, self._state),
+            *cluster_candidates(outcome, self._state, self._runner.engine.profile, self.notes),
         ]
-        if outcome.job.key in outcome.session.jobs:
-            candidates += cluster_candidates(outcome, self._state, self._runner.engine.profile, self.notes)
-        return sorted((one for one in candidates if one.largest > 0), key=lambda one: one.kind == "useQueue")
-
-    def _exhausted(self) -> bool:
-        if self.tried < MAX_SESSIONS and time.monotonic() + 2 * self._baseline.session.seconds < self._deadline:
-            return False
-        self.notes["budget"] = (
-            f"the search stopped after {count(self.tried, 'dry run')}: other or smaller changes may help"
-        )
-        return True
-
-    def _try(self, sizes: Sizes) -> Steps[Outcome | None]:
-        yield
-        if self._exhausted():
-            return None
-        self.tried += 1
-        changes = [candidate.sized(size) for candidate, size in sizes.items() if size]
-        return dry_run(self._state, self._runner, self._baseline.job.key, changes)
+        return sorted(candidates, key=lambda one: one.kind == "useQueue")
 
     def _admits(self, outcome: Outcome) -> bool:
         return outcome.verdict() != UNSCHEDULABLE if self._member is None else outcome.places(self._member)
 
-    def _shrink(self, sizes: Sizes, outcome: Outcome) -> Steps[GroupHelp]:
-        """Make each change smaller, or drop it. Only sizes that a session has confirmed together are kept."""
-        for candidate in reversed(list(sizes)):
-            too_small = 0 if len(sizes) == 1 else -1
-            while sizes[candidate] - too_small > 1:
-                middle = (too_small + sizes[candidate]) // 2
-                smaller = yield from self._try({**sizes, candidate: middle})
-                if smaller is not None and self._admits(smaller):
-                    sizes[candidate], outcome = middle, smaller
-                else:
-                    too_small = middle
-        changes = [(candidate.kind, candidate.sized(size)) for candidate, size in sizes.items() if size]
-        evicted = outcome.session.evictions.keys() - self._baseline.session.evictions.keys()
-        effect = f", which evicts {count(len(evicted), 'pod')}" if evicted else ""
-        return GroupHelp(
-            kind="+".join(kind for kind, _ in changes),
-            sentence=" and ".join(change.text for _, change in changes) + effect,
-            commands=shell_lines(combined(change.kubectl for _, change in changes)),
-            change={
-                f"{index}.{key}" if changes[1:] else key: value
-                for index, (_, change) in enumerate(changes)
-                for key, value in change.details.items()
-            },
-        )
+    def _obstacles(self, outcome: Outcome) -> set[Hashable]:
+        return {
+            *((blocker.plugin, blocker.limit, blocker.queue) for blocker in outcome.blockers()),
+            *((uid, task.fit_error) for uid, task in outcome.waiting.items()),
+        }
+
+    def _by_chance(self, outcome: Outcome) -> bool:
+        pods = [task.pod for task in outcome.pending]
+        return bool(outcome.ahead or _bound_for_others(outcome)) or may_depend_on_ties(pods)
+
+    def _effects(self, outcome: Outcome) -> tuple[int, int]:
+        before = self._baseline
+        evicted = outcome.session.evictions.keys() - before.session.evictions.keys()
+        return len(evicted), outcome.ahead + _bound_for_others(outcome) - before.ahead - _bound_for_others(before)
 
 
-def _obstacles(outcome: Outcome) -> set[object]:
-    """Return what held the group back. A change that alters this has made progress."""
-    return {
-        *((blocker.plugin, blocker.limit, blocker.queue) for blocker in outcome.blockers()),
-        *((uid, task.fit_error) for uid, task in outcome.waiting.items()),
-    }
+def _bound_for_others(outcome: Outcome) -> int:
+    return sum(bind.job != outcome.job.key for bind in outcome.session.binds.values())

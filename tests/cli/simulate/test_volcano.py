@@ -97,8 +97,6 @@ def test_members_are_rescheduled_beside_a_configured_profile(run: Run) -> None:
 @pytest.mark.parametrize(
     ("flags", "message"),
     [
-        ("--fill p", "--fill cannot"),
-        ("-o html", "-o html cannot"),
         ("--jsonl", "--jsonl cannot"),
         ("--self-check", "--self-check cannot"),
         ("--snapshot s --anonymize", "--anonymize cannot"),

@@ -3,12 +3,13 @@
 import asyncio
 import subprocess
 import sys
+from functools import partial
 from pathlib import Path
 
 import pytest
 
-from scheduler.explain.evaluate import Evaluator
 from scheduler.explain.text import whynot
+from scheduler.explain.whynot import explain as why_not
 from scheduler.sdk import Code, Cycle, simulate
 from tests.contrib.coscheduling.rig import GATE, config, group, members, node, pod
 
@@ -136,19 +137,18 @@ async def test_a_group_without_enough_pods_does_not_back_off(start):
 async def test_explanations_say_why_the_gang_waits(start):
     rig = start(node("n", 2), group("g", 3), *members("g", 3), pod("lost", "missing"), pod("plain"))
     await rig.step(3)
-    explain = Evaluator(rig.scheduler).explain
-    assert explain(rig.info("g-0")).why_not.sentence == (
+    explain = partial(why_not, rig.scheduler.state, rig.profile)
+    assert explain(rig.info("g-0")).sentence == (
         "g-0 fits on 1 node, but PodGroup default/g needs nodes for 3 pods at once; "
         "pods: 3, with a node: 0; g-2 found no node while 2 had one"
     )
-    assert explain(rig.info("lost")).why_not.sentence.endswith("its PodGroup default/missing does not exist")
-    assert explain(rig.info("plain")).why_not is None
+    assert explain(rig.info("lost")).sentence.endswith("its PodGroup default/missing does not exist")
+    assert explain(rig.info("plain")) is None
 
 
 async def test_the_text_of_an_explanation_has_the_reason_and_no_empty_suggestions(start):
     rig = start(node("n"), group("g", 2), *members("g", 2))
-    why_not = Evaluator(rig.scheduler).explain(rig.info("g-0")).why_not
-    (line,) = whynot.parts(why_not)
+    (line,) = whynot.parts(why_not(rig.scheduler.state, rig.profile, rig.info("g-0")))
     assert "PodGroup default/g needs nodes for 2 pods at once" in line.text
 
 
@@ -191,7 +191,7 @@ def test_a_simulation_counts_succeeded_members():
 
 def test_a_resource_gap_is_explained_in_words():
     result = simulate([node("n"), group("g", 1, minResources={"memory": "10Gi"}), pod("p", "g")], config=config())
-    assert result["default/p"].why_not.facts == ("the cluster is 2Gi memory short of the group's minResources",)
+    assert result["default/p"].why_not.sentence.endswith("the cluster is 2Gi memory short of the group's minResources")
 
 
 def test_the_example_and_its_snapshot(tmp_path):

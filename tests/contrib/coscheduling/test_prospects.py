@@ -129,7 +129,7 @@ async def test_the_gang_preempts_once_it_can_fit(start, change):
     assert rig.bound == ["on-n0-0", "on-n1-0"]
     reason = "PodGroup default/g needs nodes for 3 more pods, and at most 2 would fit after all possible evictions"
     assert f"preemption: {reason}." in rig.message("g-0")
-    preview = Evaluator(rig.scheduler).explain(rig.info("g-0")).preemption
+    preview = Evaluator(rig.scheduler).evaluate(rig.info("g-0")).preemption
     assert (preview.helps, reason in preview.sentence) == (False, True)
     rig.put(*change)
     await schedule(rig)

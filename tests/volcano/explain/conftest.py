@@ -7,4 +7,4 @@ import pytest
 
 @pytest.fixture(autouse=True)
 def no_time_limit(monkeypatch):
-    monkeypatch.setattr("scheduler.volcano.explain.service._SEARCH_SECONDS", math.inf)
+    monkeypatch.setattr("scheduler.explain.groups.LIVE_SECONDS", math.inf)

@@ -16,13 +16,12 @@ async def test_obstacles_behind_each_other_are_all_removed():
     ]
 
 
-async def test_the_search_is_bounded_by_sessions_and_time(monkeypatch):
+async def test_the_search_is_bounded_by_sessions_and_time():
     rig = ExplainRig(4)
     rig.add_gang("g", 9)
     assert rig.explain().not_tried == ()
     assert rig.explain(seconds=0).tried == 0
-    monkeypatch.setattr("scheduler.volcano.explain.search.MAX_SESSIONS", 2)
-    view = rig.explain()
+    view = rig.explain(dry_runs=2)
     assert view.tried == 2
     assert "stopped after 2 dry runs" in view.not_tried[0]
 

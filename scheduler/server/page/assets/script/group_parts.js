@@ -1,4 +1,4 @@
-// Components for Volcano's queues and pod groups.
+// Components for pod groups and Volcano's queues.
 
 import { el } from "./dom.js";
 import { amount, count, percent, plural, podParts } from "./format.js";
@@ -7,9 +7,9 @@ import { href } from "./route.js";
 
 const MEMBER_STATES = { NotTried: "Not tried" };
 
-/** Renders a link to a pod group, given as namespace/name. */
-export function groupLink(group) {
-  return el("a.name", { href: href(["podgroup", ...podParts(group)]) }, group);
+/** Renders a link to a pod group, given as namespace/name and the API group of its kind. */
+export function groupLink(group, apiGroup) {
+  return el("a.name", { href: href(["podgroup", ...podParts(group)], { apiGroup }) }, group);
 }
 
 /** Renders a QueueView's settings and its resources. */
@@ -46,12 +46,16 @@ export function groupPlacement({ feasible = 0, scores = {} }) {
 }
 
 /** Renders a GroupExplanation. */
-export function groupExplanation({ sentence, blockers = [], members = [], queue, helps = [], tried = 0, notTried = [] }) {
-  const suggestions = [el("h3", {}, "What would admit it"), el("ul.helps", {}, helps.map((help) => el("li", {}, help.sentence, commands(help))))];
+export function groupExplanation(view) {
+  const { sentence, blockers = [], members = [], queue, helps = [], tried = 0, notTried = [] } = view;
+  const goal = view.member ? `place ${podParts(view.member)[1]}` : "admit it";
+  const suggestions = [el("h3", {}, `What would ${goal}`), el("ul.helps", {}, helps.map((help) => el("li", {}, help.sentence, commands(help))))];
   return [
     el("p.sentence", {}, `${sentence}.`),
     blockers.map((blocker) => el("p", {}, blocker.plugin && el("span.chip", {}, blocker.plugin), " ", blocker.sentence)),
-    helps.length > 0 ? suggestions : tried > 0 && notice(`None of the changes tried would admit it (${plural(tried, "dry run")}).`),
+    (view.facts ?? []).map((fact) => el("p", {}, fact.endsWith(".") ? fact : `${fact}.`)),
+    domainTable(view),
+    helps.length > 0 ? suggestions : tried > 0 && notice(`None of the changes tried would ${goal} (${plural(tried, "dry run")}).`),
     notTried.map((text) => el("p.dim.small", {}, text)),
     members.map((some) => [
       el("h3", {}, `${MEMBER_STATES[some.state] ?? some.state}: ${plural(some.count, "pod")}`),
@@ -59,5 +63,15 @@ export function groupExplanation({ sentence, blockers = [], members = [], queue,
       el("p.small", {}, names(some.pods, podLink, 4)),
     ]),
     queue && [el("h3", {}, `Queue ${queue.name}`), queueDetails(queue)],
+  ];
+}
+
+function domainTable({ topologyKey, domains = [], domainCount = 0, minMember = 0 }) {
+  if (domains.length === 0) return null;
+  const rows = domains.map(({ name, nodes, fit, reason }) => [name, count(nodes), `${count(fit)} of ${count(minMember)}`, reason ?? "–"]);
+  return [
+    el("h3", {}, `Room by ${topologyKey}`),
+    table(`Room by ${topologyKey}`, ["Domain", ">Nodes", ">Fit", "Next member"], rows),
+    domainCount > rows.length && el("p.dim.small", {}, `and ${count(domainCount - rows.length)} more, in which no more fit`),
   ];
 }

@@ -28,7 +28,7 @@ const VIEWS = {
   queues: queuesView,
   podgroup: podGroupView,
 };
-const WITHIN = { decision: "decisions", pod: "", node: "cluster", podgroup: "queues" };
+const WITHIN = { decision: "decisions", pod: "", node: "cluster", podgroup: "" };
 const TITLES = { "": "Queue", decisions: "Decisions", cluster: "Cluster", queues: "Volcano queues" };
 const NEEDS = { decision: 2, pod: 3, node: 2, podgroup: 3 };
 

@@ -24,7 +24,7 @@ export function podView(root, { parts, query }, app) {
     (pod) => {
       fill(top, head(pod), pod.message ? el("p.message", {}, pod.message) : null, about(pod), pod.state === "Pending" ? now(app, namespace, name) : null);
       const id = `${pod.latest?.summary.id} ${pod.latest?.summary.time}`; // each leader numbers its own attempts
-      if (id === latest && !pod.podGroup) return;
+      if (id === latest && !inSession(pod)) return;
       // The latest decision is drawn once, so that polling does not disturb the reader.
       latest = id;
       clear();
@@ -44,6 +44,11 @@ export function podView(root, { parts, query }, app) {
   };
 }
 
+/** Whether Volcano's sessions decide about the pod. They have no attempt IDs. */
+function inSession(pod) {
+  return pod.podGroupApi === "scheduling.volcano.sh";
+}
+
 function head(pod) {
   return el("div.title", {}, heading("Pod", pod.pod), badge(pod.state));
 }
@@ -53,7 +58,7 @@ function about(pod) {
   return facts([
     ["Node", pod.node ? nodeLink(pod.node) : ""],
     ["Devices", (pod.devices ?? []).map(({ driver, pool, device }) => `${driver}/${pool}/${device}`).join(", ")],
-    ["Pod group", pod.podGroup ? groupLink(pod.podGroup) : ""],
+    ["Pod group", pod.podGroup ? groupLink(pod.podGroup, pod.podGroupApi) : ""],
     ["Queue", pod.queue],
     ["Yielding to", pod.yieldsTo],
     ["Attempts", pod.attempts ? count(pod.attempts) : ""],
@@ -72,7 +77,7 @@ function now(app, namespace, name) {
 
 function recorded(pod, query, app, cleanups) {
   if (pod.placement) return section("Placement", groupPlacement(pod.placement));
-  if (pod.podGroup && pod.latest) return section("Latest session", el("p", {}, pod.latest.summary.message));
+  if (inSession(pod) && pod.latest) return section("Latest session", el("p", {}, pod.latest.summary.message));
   if (!pod.latest) return notice(pod.state === "Unknown" ? "This pod is unknown to the scheduler." : "No attempt is on record.");
   const { id } = pod.latest.summary;
   const link = el("a", { href: href(["decision", id]) }, `decision ${id}`);

@@ -45,7 +45,8 @@ export class ReportSource {
     const [quoted, query = ""] = path.split("?");
     const place = quoted.split("/").map(decodeURIComponent).join("/");
     if (place === "search") return { unchanged: false, tag: "report", data: await this.#found(new URLSearchParams(query)) };
-    const data = await this.#read(place);
+    const apiGroup = new URLSearchParams(query).get("apiGroup");
+    const data = await this.#read(apiGroup ? `${place}/${apiGroup}` : place);
     if (place === "decisions") return { unchanged: false, tag: "report", data: filtered(data, query) };
     return { unchanged: false, tag: "report", data: await this.#whole(place, data) };
   }

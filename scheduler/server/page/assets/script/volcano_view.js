@@ -1,6 +1,7 @@
 // The views of Volcano's queues and of one pod group.
 
 import { el, fill, keep } from "./dom.js";
+import { count } from "./format.js";
 import { groupExplanation, groupLink, queueDetails } from "./group_parts.js";
 import { facts, heading, names, notice, section } from "./parts.js";
 import { apiPath } from "./source.js";
@@ -19,15 +20,16 @@ export function queuesView(root, _route, app) {
   return () => poll.end();
 }
 
-/** The view of #/podgroup/NAMESPACE/NAME. It does not poll, because each request runs several sessions. */
-export function podGroupView(root, { parts: [, namespace, name] }, app) {
+/** The view of #/podgroup/NAMESPACE/NAME. It does not poll, because each request takes many dry runs. */
+export function podGroupView(root, { parts: [, namespace, name], query }, app) {
   const body = el("div", {}, notice("Trying changes…"));
   const again = el("button.quiet.evaluate-again", { type: "button", on: { click: load } }, "Evaluate again");
   async function load() {
     again.disabled = true;
     try {
-      const { data } = await app.source.get(apiPath(["podgroups", namespace, name]));
-      fill(body, facts([["Phase", data.phase], ["minMember", data.minMember]]), section(data.result, groupExplanation(data)));
+      const { data } = await app.source.get(apiPath(["podgroups", namespace, name], { apiGroup: query.apiGroup }));
+      const about = facts([["API group", data.apiGroup], ["Phase", data.phase], ["Minimum", data.minMember], ["Members that fit", count(data.fit ?? 0)]]);
+      fill(body, about, section(data.result, groupExplanation(data)));
       app.announce(data.sentence);
     } catch (error) {
       fill(body, notice(error.message, "warn"));
@@ -42,5 +44,5 @@ export function podGroupView(root, { parts: [, namespace, name] }, app) {
 }
 
 function queueCard(queue) {
-  return section(queue.name, queueDetails(queue), queue.waiting && el("p.small", {}, "Waiting: ", names(queue.waiting, groupLink, 4)));
+  return section(queue.name, queueDetails(queue), queue.waiting && el("p.small", {}, "Waiting: ", names(queue.waiting, (group) => groupLink(group, "scheduling.volcano.sh"), 4)));
 }

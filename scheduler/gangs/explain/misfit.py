@@ -1,0 +1,127 @@
+"""Examines the member that found no node, in the state in which the members before it have theirs."""
+
+from __future__ import annotations
+
+from contextlib import contextmanager
+from typing import TYPE_CHECKING, NamedTuple
+
+import numpy as np
+
+from scheduler.concurrency.suspension import checkpoint
+from scheduler.cycle.group.transaction import Workspace
+from scheduler.cycle.group.verify import filter_node
+from scheduler.explain.evaluate import MAX_CONSTRAINTS, count_constraints
+from scheduler.explain.whynot.nearest import nearest_miss
+from scheduler.explain.whynot.reasons import groups_of, sentence
+from scheduler.explain.whynot.verifier import Verifier
+from scheduler.framework.cycle import Cycle
+from scheduler.framework.explain.explainers import checked, collect
+from scheduler.framework.explain.interface import ConstraintExplainer, FilterExplainer
+from scheduler.framework.explain.survey import Survey
+from scheduler.framework.explain.wording import count
+from scheduler.framework.status import PluginError
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator, Mapping, Sequence
+
+    from scheduler.cache.pods import PodInfo
+    from scheduler.cache.state import ClusterState
+    from scheduler.cycle.group.transaction import Transaction
+    from scheduler.framework.explain.survey import Mask
+    from scheduler.framework.runtime.profile import Profile
+
+
+class Misfit(NamedTuple):
+    """The first member that found no room, and the nodes of the members that did.
+
+    `requests` are the member's amounts, and `demand` is the number of waiting pods that may take new nodes. `domain` is
+    the value of `topology_key` in which the members were tried, or None for all nodes.
+    """
+
+    pod: PodInfo
+    pending: Sequence[PodInfo]
+    peers: Sequence[tuple[PodInfo, str]]
+    requests: Mapping[str, int]
+    demand: int
+    topology_key: str = ""
+    domain: str | None = None
+
+
+class _DomainSurvey(Survey):
+    """A survey in which only the nodes of a mask exist."""
+
+    def __init__(self, state: ClusterState, profile: Profile, pod: PodInfo, within: Mask) -> None:
+        self._within = within
+        super().__init__(state, profile, pod)
+
+    def _allowed(self) -> Mask:
+        self.live = self.live & self._within
+        self.cycle.within = self._within
+        named = super()._allowed()
+        return self._within if named is None else named & self._within
+
+
+def occupy(transaction: Transaction, state: ClusterState, profile: Profile, pod: PodInfo, node: str) -> bool:
+    """Place a pod on a node with its devices and volumes, if it still passes the filters. Return whether it did."""
+    checkpoint()
+    cycle = Cycle(pod, state, profile.name)
+    try:
+        if state.pods.get(pod.uid) is not None or filter_node(profile, cycle, node):
+            return False
+    except PluginError:
+        return False
+    return transaction.allocate(cycle, node) is None
+
+
+@contextmanager
+def surveyed(
+    state: ClusterState, profile: Profile, misfit: Misfit, ahead: Sequence[tuple[PodInfo, str]] = ()
+) -> Iterator[tuple[Verifier, Survey]]:
+    """Temporarily place the pods `ahead` and the peers. Yield the misfit's verifier and its survey of the domain."""
+    verifier = Verifier(state, profile, misfit.pod)
+    with Workspace(state, verifier.profile, hide_nominations=False) as workspace:
+        transaction = workspace.begin()
+        for pod, node in (*ahead, *misfit.peers):
+            occupy(transaction, state, verifier.profile, pod, node)
+        if misfit.domain is None:
+            yield verifier, verifier.survey()
+            return
+        column = state.nodes.labels(misfit.topology_key)
+        ids = [index for index, value in enumerate(column.values) if value == misfit.domain]
+        survey = _DomainSurvey(state, verifier.profile, misfit.pod, np.isin(column.ids[: state.nodes.size], ids))
+        survey.errors = verifier.errors
+        survey.refine()
+        yield verifier, survey
+
+
+def misfit_facts(
+    state: ClusterState, profile: Profile, misfit: Misfit, ahead: Sequence[tuple[PodInfo, str]] = ()
+) -> tuple[str, ...]:
+    """Return why the misfit fits nowhere beside its peers, in sentences. Return none if the filters accept it."""
+    if count_constraints(misfit.pod) > MAX_CONSTRAINTS:
+        return ()
+    with surveyed(state, profile, misfit, ahead) as (_, survey):
+        if survey.fits.any():
+            return ()
+        setting = [] if misfit.domain is None else [f"in {misfit.topology_key}={misfit.domain}"]
+        setting += [f"beside {count(len(misfit.peers), 'other member')}"] if misfit.peers else []
+        summary = ", ".join([*setting, sentence(survey, groups_of(survey), misfit.pod.name)])
+        nearest = nearest_miss(survey)
+        constraints = collect(survey, ConstraintExplainer, lambda one: one.constraints(survey, _no_reason))
+        facts = collect(survey, FilterExplainer, lambda one: _texts(one.facts(survey, _no_reason)))
+        unmatched = collect(survey, FilterExplainer, lambda one: _texts(one.unmatched(survey)))
+        return (
+            summary,
+            *unmatched,
+            *([nearest.sentence] if nearest else ()),
+            *(one.sentence for one in constraints),
+            *facts,
+        )
+
+
+def _no_reason(_rows: list[int]) -> str:
+    return ""
+
+
+def _texts(facts: Iterable[str]) -> list[str]:
+    return [facts] if isinstance(facts, str) else [checked(fact, str) for fact in facts]
