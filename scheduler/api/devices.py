@@ -23,6 +23,15 @@ class DeviceAttribute(_Sparse, frozen=True, kw_only=True):
     bool_value: bool | None = field(default=None, name="bool")
     string: str | None = None
     version: str | None = None
+    ints: tuple[Int64, ...] | None = None
+    bools: tuple[bool, ...] | None = None
+    strings: tuple[str, ...] | None = None
+    versions: tuple[str, ...] | None = None
+
+    @property
+    def is_single(self) -> bool:
+        """Whether it has a single value. Without the gate DRAListTypeAttributes, only selectors can read a list."""
+        return (self.int_value, self.bool_value, self.string, self.version) != (None, None, None, None)
 
 
 class CapacityRequestPolicyRange(_Sparse, frozen=True, kw_only=True):

@@ -2,23 +2,20 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 import msgspec
 
-from scheduler.api.devices import DeviceAttribute
 from scheduler.devices.capacity import nanos
 from scheduler.devices.pools import consumption
 from scheduler.devices.requests import Cause, Rejection, check_capacity
 from scheduler.devices.usage import free_counters, total_consumed
 
 if TYPE_CHECKING:
-    from scheduler.api.devices import DeviceConstraint
+    from scheduler.api.devices import DeviceAttribute, DeviceConstraint
     from scheduler.devices.pools import Counters, PoolDevice, PoolId, PoolView
     from scheduler.devices.requests import Request
     from scheduler.devices.usage import Usage
-
-_UNREADABLE: Final = DeviceAttribute()
 
 
 class Candidate(msgspec.Struct, frozen=True, gc=False, eq=False):
@@ -139,4 +136,4 @@ def attribute_of(entry: PoolDevice, name: str) -> DeviceAttribute | None:
 
 def is_readable(value: DeviceAttribute) -> bool:
     """Return whether an attribute has a type that this version knows. A list, for example, has not."""
-    return value != _UNREADABLE
+    return value.is_single

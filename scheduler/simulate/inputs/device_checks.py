@@ -135,7 +135,8 @@ def _check_slice(spec: ResourceSliceSpec, *, stored: bool) -> None:
         if not stored:
             for name, attribute in device.attributes.items():
                 given = sum(value is not None for value in astuple(attribute))
-                _require(given == 1, f"{here}.attributes[{name}]", "set exactly one of int, bool, string and version")
+                detail = "set exactly one of int, bool, string and version"
+                _require(given == 1 and attribute.is_single, f"{here}.attributes[{name}]", detail)
             for below, taint in _each(device.taints, f"{here}.taints"):
                 _check_taint(taint, below)
 
