@@ -48,6 +48,10 @@ def test_the_recording_is_current(program):
     assert recording(program) == corpus.recorded()
 
 
+def test_the_answers_for_lists_are_those_of_kubernetes(program):
+    assert ask(program, corpus.ON_LISTS, [corpus.WITH_LISTS]) == [[answer] for answer in corpus.ON_LISTS.values()]
+
+
 def test_a_missing_key_is_worded_as_in_kubernetes(program):
     assert [corpus.berth_answer("$A.missing")] == ask(program, ["$A.missing"])
 

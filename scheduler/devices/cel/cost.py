@@ -80,6 +80,8 @@ class _Size(NamedTuple):
     """Whether it may hold a quantity or bytes. Those are compared and added in Python."""
     device: bool = False
     """Whether it may hold the device, whose fields are not part of `lengths`."""
+    named_levels: int = 0
+    """How many of the outer levels are certainly maps of domains or names."""
 
     @property
     def length(self) -> int:
@@ -87,7 +89,7 @@ class _Size(NamedTuple):
 
     @property
     def element(self) -> _Size:
-        return self._replace(lengths=self.lengths[1:])
+        return self._replace(lengths=self.lengths[1:], named_levels=max(self.named_levels - 1, 0))
 
     @property
     def weight(self) -> int:
@@ -98,7 +100,7 @@ class _Size(NamedTuple):
         return weight
 
     def repeated(self, length: int) -> _Size:
-        return self._replace(lengths=(length, *self.lengths))
+        return self._replace(lengths=(length, *self.lengths), named_levels=0)
 
 
 _SCALAR: Final = _Size()
@@ -121,7 +123,10 @@ def check(root: Node, in_python: Container[str], *, list_attributes: bool = Fals
 class _Estimate:
     def __init__(self, in_python: Container[str], attributes: tuple[int, ...]) -> None:
         self._in_python = in_python
-        self._fields = {"attributes": _Size(attributes, MAX_TEXT), "capacity": _Size(_DOMAINS, MAX_TEXT, packed=True)}
+        self._fields = {
+            "attributes": _Size(attributes, MAX_TEXT, named_levels=2),
+            "capacity": _Size(_DOMAINS, MAX_TEXT, packed=True, named_levels=2),
+        }
         self._total = 0
         self.bounds = Bounds()
 
@@ -164,6 +169,8 @@ class _Estimate:
             # The macros accumulate a scalar, or a list that grows by at most one element in each step.
             accumulator = _Size((items.length,)) if initial.kind == "list" else accumulator
             inner = {**scope, **dict.fromkeys(node.variables, items.element), node.name: accumulator}
+            if items.named_levels:
+                inner[node.variables[0]] = _Size((), MAX_TEXT)
             iterations = min(times * max(items.length, 1), MAX_ITERATIONS)
             self.visit(condition, inner, iterations)
             accumulator = self.visit(step, inner, iterations)
@@ -178,6 +185,8 @@ class _Estimate:
         text = sum(arg.text for arg in args) // _BYTES_PER_UNIT
         if name in _PREDICATES or name in _ELEMENTS or name in _CHOICES:
             return 1 + text
+        if name == "type":
+            return _PYTHON_CALL + text
         if name == "_+_":
             return result.length + text + (_PYTHON_CALL if result.packed and not result.lengths else 0)
         if name in _COMPARISONS or name == "@in":
@@ -222,7 +231,7 @@ def _result(node: Node, args: Sequence[_Size]) -> _Size:
     name = node.name
     if not args or name in _PREDICATES or name in _COMPARISONS or name == "@in":
         return _SCALAR
-    first, last, largest = args[0], args[-1], _largest(args)
+    first, last, largest = args[0], args[-1], _largest(args[1:] if name == "_?_:_" else args)
     if name in _ELEMENTS or name in ("min", "max", "sum"):
         return first.element
     if name == "_+_":

@@ -36,6 +36,7 @@ _NO_OVERLOAD: Final = call(INVOKE, constant(""), Node("list"))
 _EXAMPLES: Final = {
     "string": constant(""),
     "bytes": constant(b""),
+    "list": Node("list"),
     "int": constant(0),
     "uint": call("uint", constant(0)),
     "duration": call("duration", constant("0s")),
@@ -71,7 +72,7 @@ class _Rewriter:
             **dict.fromkeys(ORDERINGS, _ordering),
             "@in": self._membership,
             "_+_": self._addition,
-            "_[?_]": lambda node: replace(node, args=(node.args[0], _plain(node.args[1]))),
+            "_[?_]": lambda node: replace(node, args=(node.args[0], _key(node.args[1]))),
             "sum": self._sum,
             "string": self._string,
             "bytes": lambda node: self._invoke("@bytes", *node.args),
@@ -316,8 +317,15 @@ def _is_opaque(value: Node) -> Node:
 
 def _plain(operand: Node) -> Node:
     """Return the operand, made to fail if it has one of Kubernetes' types although the checker did not see that."""
-    return (
-        let(operand, lambda value: choice(_is_opaque(value), _NO_OVERLOAD, value))
-        if operand.type in ("dyn", *OPAQUE)
-        else operand
-    )
+    if operand.type != "dyn":
+        return operand
+    return let(operand, lambda value: choice(_is_opaque(value), _NO_OVERLOAD, value))
+
+
+def _key(operand: Node) -> Node:
+    """Return the operand, made to fail if it is a list or bytes. An optional lookup would just not find those."""
+
+    def checked(value: Node) -> Node:
+        return choice(call("_||_", _has_type(value, "bytes"), _has_type(value, "list")), _NO_OVERLOAD, value)
+
+    return operand if operand.type in ("string", "int") or operand.kind == "constant" else let(operand, checked)

@@ -6,6 +6,7 @@ Source: k8s.io/dynamic-resource-allocation/cel/compile.go and errors.go.
 from __future__ import annotations
 
 import re
+from functools import cache
 from typing import TYPE_CHECKING, Final, TypeVar
 
 from cel_expr_python import cel
@@ -58,25 +59,35 @@ _HINT: Final = (
 class Selector:
     """A compiled expression."""
 
-    __slots__ = ("_program", "reads")
+    __slots__ = ("_for_lists", "_program", "reads")
 
-    def __init__(self, program: cel.Expression, reads: frozenset[str] | None) -> None:
+    def __init__(
+        self,
+        program: cel.Expression,
+        reads: frozenset[str] | None,
+        for_lists: Callable[[], cel.Expression] | None = None,
+    ) -> None:
+        """`for_lists` returns the program for a device with list-valued attributes, on which it may cost more."""
         self._program = program
+        self._for_lists = for_lists
         self.reads = reads
         """The unqualified names of the only attributes and capacities that affect the result; None if any may."""
 
     def matches(self, driver: str, device: Device) -> bool:
         """Whether the device satisfies the expression. Raises EvaluationError."""
         try:
+            attributes = self._by_domain("attribute", driver, device.attributes, _attribute)
             fields = {
                 "driver": _bounded(driver),
                 "allowMultipleAllocations": device.allow_multiple_allocations,
-                "attributes": self._by_domain("attribute", driver, device.attributes, _attribute),
+                "attributes": attributes,
                 "capacity": self._by_domain("capacity", driver, device.capacity, _capacity),
             }
+            has_lists = any(isinstance(value, list) for names in attributes.values() for value in names.values())
+            program = self._for_lists() if has_lists and self._for_lists else self._program
             times.parsed.offsets.clear()
             patterns.meter.spent = 0
-            result = self._program.eval(data={"device": fields})
+            result = program.eval(data={"device": fields})
         except (RuntimeError, ValueError, LookupError) as error:
             raise EvaluationError(_as_in_go(str(error))) from None
         if patterns.meter.spent > cost.LIMIT:  # `||` and `&&` can absorb the error
@@ -112,11 +123,17 @@ def compile_selector(expression: str) -> Selector:
     if re.search("[\ud800-\udfff]", expression):
         raise CompileError("the expression is not valid Unicode")
     text = source.respell(expression)
+    program, checked = _compile(text, list_attributes=False)
+    return Selector(program, names_read(checked), cache(lambda: _compile(text, list_attributes=True)[0]))
+
+
+def _compile(text: str, *, list_attributes: bool) -> tuple[cel.Expression, syntax.Node]:
+    """Return the program, and the checked tree that it is made from. Raises CompileError."""
     try:
         parsed = syntax.decode(environment.checker().compile(text, disable_check=True).serialize())
         for node in parsed.walk():
             _require_support(node)
-        bounds = cost.check(source.without_accessors(parsed), _IN_PYTHON)
+        bounds = cost.check(source.without_accessors(parsed), _IN_PYTHON, list_attributes=list_attributes)
         checked = syntax.decode(environment.checker().compile(text).serialize())
         if checked.type not in ("bool", "dyn"):
             raise CompileError(f"must evaluate to bool or the unknown type, not {checked.type}")
@@ -128,7 +145,7 @@ def compile_selector(expression: str) -> Selector:
         raise
     except (RuntimeError, ValueError, LookupError) as error:
         raise _compile_error(_STATUS.sub("", str(error))) from None
-    return Selector(program, names_read(checked))
+    return program, checked
 
 
 def _require_support(node: syntax.Node) -> None:
@@ -173,10 +190,20 @@ def _attribute(attribute: DeviceAttribute) -> object:
         return attribute.bool_value
     if attribute.string is not None:
         return _bounded(attribute.string)
-    if attribute.version is None:
+    if attribute.version is not None:
+        return _version(attribute.version)
+    items = attribute.ints or attribute.bools or attribute.strings or attribute.versions
+    if not items:
         raise ValueError("unsupported attribute value")
+    if len(items) > cost.MAX_VALUES:
+        raise ValueError(f"a list may have at most {cost.MAX_VALUES} values")
+    convert = _version if items is attribute.versions else _bounded
+    return [convert(item) if isinstance(item, str) else item for item in items]
+
+
+def _version(text: str) -> object:
     try:
-        return pack(semver.parse(_bounded(attribute.version)))
+        return pack(semver.parse(_bounded(text)))
     except ValueError as error:
         raise ValueError(f"parse semantic version: {error}") from None
 

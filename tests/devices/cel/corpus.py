@@ -19,9 +19,11 @@ INVALID = "invalid"
 
 
 def published(driver=DRIVER, *, shared=False, capacity=None, **attributes):
-    """Return a device as JSON. An attribute in a list is a version."""
+    """Return a device as JSON. An attribute in a list is a version, and one in a dict is taken as it is."""
 
     def attribute(value):
+        if isinstance(value, dict):
+            return value
         if isinstance(value, list):
             return {"version": value[0]}
         return {{bool: "bool", int: "int", str: "string"}[type(value)]: value}
@@ -68,6 +70,25 @@ DEVICES = [
     published("net.example.com", model="a100", capacity={"memory": "1Gi"}),
     published(),
 ]
+WITH_LISTS = published(
+    model={"strings": ["a100", "h100"]},
+    index={"ints": [3, 0]},
+    healthy={"bools": [True]},
+    version={"versions": ["1.2.3", "2.0.0"]},
+)
+ON_LISTS = {
+    '$A.model == "a100"': False,
+    '$A.model.includes("h100") && "h100" in $A.model && $A.model == ["a100", "h100"]': True,
+    "$A.index.exists(i, i == 0) && $A.index.max() == 3 && $A.index.sum() == 3 && $A.healthy[0]": True,
+    '$A.version.includes(semver("2.0.0")) && semver("1.2.3") in $A.version': True,
+    "$A.version.all(v, v.major() > 1)": False,
+    "$A.model.transformMapEntry(i, m, {m: i}).h100 == 1": True,
+    '$A.model.join("+") == "a100+h100" && "%s".format([$A.index.sort()]) == "[0, 3]"': True,
+    'device.attributes.all(d, device.attributes[d].all(n, n.lowerAscii().matches("^[a-z]+$")))': True,
+    "$A.transformMap(n, v, v.includes(0), v).size() == 1": True,
+    "$A.index + 1 == 4": "no such overload",
+}
+"""Kubernetes' answers for `WITH_LISTS`."""
 
 _LINES = [line for line in (HERE / "expressions.txt").read_text("utf-8").splitlines() if line and line[0] != "#"]
 EXPRESSIONS = [

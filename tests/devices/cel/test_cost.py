@@ -1,6 +1,6 @@
 import pytest
 
-from scheduler.devices.cel import CompileError
+from scheduler.devices.cel import CompileError, EvaluationError
 from tests.devices.cel.corpus import evaluate, published
 
 
@@ -46,6 +46,13 @@ def test_an_expensive_expression_is_refused_before_it_runs(expression):
 
 def test_a_map_of_500_entries_can_be_built():
     assert evaluate("lists.range(500).transformMap(i, x, x).size() == 500")
+
+
+def test_lists_in_attributes_count_only_on_a_device_that_has_them():
+    expression = "!has($A.a) || cel.bind(v, $A.a, v.all(x, v.all(y, v.all(z, isURL(z) || isURL(y) || isURL(x)))))"
+    assert evaluate(expression, published(b={"strings": ["/"]}))
+    with pytest.raises(EvaluationError, match="too expensive"):
+        evaluate(expression, published(a={"strings": ["/"]}))
 
 
 def test_loops_over_everything_work_on_the_largest_device():

@@ -29,6 +29,11 @@ def test_the_comparison_notices_a_difference(ours, theirs):
     assert not corpus.agree(ours, theirs)
 
 
+@pytest.mark.parametrize(("expression", "answer"), corpus.ON_LISTS.items())
+def test_a_list_valued_attribute_is_a_list(expression, answer):
+    assert corpus.berth_answer(expression, [corpus.WITH_LISTS]) == [answer]
+
+
 @pytest.mark.parametrize(("expression", "reason"), corpus.UNSUPPORTED.items())
 def test_what_is_unsupported_is_refused_by_name(expression, reason):
     with pytest.raises(CompileError, match=f"^{re.escape(reason)}.* is not supported by Berth"):
@@ -84,6 +89,8 @@ def test_the_longest_expression_is_accepted():
         (published(a="x" * 65), "attribute a: a string may have at most 64 bytes"),
         (published(a="x\0y"), "attribute a: a NUL character"),
         (published(a=["1.0"]), "attribute a: parse semantic version: No Major.Minor.Patch elements found"),
+        (published(a={"ints": [1] * 49}), "attribute a: a list may have at most 48 values"),
+        (published(a={"strings": ["x" * 65]}), "attribute a: a string may have at most 64 bytes"),
         (published(capacity={"a": "much"}), "capacity a: quantities must match"),
         (published(**{f"a{number}": 1 for number in range(33)}), "at most 32 attributes"),
         ({"driver": "d", "device": {"attributes": {"a": {}}}}, "attribute a: unsupported attribute value"),
