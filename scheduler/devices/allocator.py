@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import hashlib
+import math
+from functools import partial
 from typing import TYPE_CHECKING, Final, TypeVar
 
 import msgspec
@@ -17,6 +19,8 @@ if TYPE_CHECKING:
 
     from scheduler.api.devices import ResourceClaim
     from scheduler.api.node import Node
+    from scheduler.devices.matches import Matches
+    from scheduler.devices.plan import Criteria
     from scheduler.devices.pools import PoolView
     from scheduler.devices.problem import Problem
     from scheduler.devices.requests import Request
@@ -27,6 +31,7 @@ if TYPE_CHECKING:
 K = TypeVar("K")
 V = TypeVar("V")
 
+_FIRST_EVALUATIONS: Final = 4
 _MAX_PLANS: Final = 256
 _MAX_OUTCOMES: Final = 1 << 13
 _MAX_UNFINISHED: Final = 16
@@ -37,6 +42,7 @@ class Allocator:
 
     def __init__(self, usage: Usage, selectors: SelectorCache) -> None:
         self._usage = usage
+        self._selectors = selectors
         self._matches = MatchCache(selectors)
         self._plans: dict[bytes, Plan] = {}
         self._outcomes: dict[tuple[bytes, Problem], Outcome] = {}
@@ -50,12 +56,42 @@ class Allocator:
         plan = self._plans.pop(key) if key in self._plans else Plan(key, claims, requests)
         return _keep(self._plans, key, plan, _MAX_PLANS)
 
-    def problem(self, plan: Plan, node: Node, views: Sequence[PoolView], tick: Callable[[], None]) -> Problem:
-        """Return the problem that a plan poses on a node with these pools. Raises AllocationError."""
-        return problem_of(plan, node, views, self._usage, self._matches, tick)
+    def solve(
+        self, plan: Plan, node: Node, views: Sequence[PoolView], tick: Callable[[], None]
+    ) -> tuple[Problem, Outcome]:
+        """Return the problem that a plan poses on a node with these pools, and its outcome. Raises AllocationError.
 
-    def solve(self, plan: Plan, problem: Problem, tick: Callable[[], None]) -> Outcome:
-        """Return a problem's outcome. If `tick` raises, the next call for an equal problem continues the search."""
+        If `tick` raises, the next call for an equal problem continues the search. Selectors can be slow, so only a few
+        run in advance. Each time that the search reaches a device whose selectors have not run, twice as many follow.
+        """
+        evaluations, needed = _FIRST_EVALUATIONS, None
+        while True:
+            match = partial(self._match, self._selectors.evaluations + evaluations, needed, tick)
+            problem = problem_of(plan, node, views, self._usage, match)
+            outcome = self._outcome(plan, problem, tick)
+            if outcome.culprit is None:
+                return problem, outcome
+            option, device = outcome.culprit
+            if not problem.offers[option.criteria].unknown >> device & 1:
+                return problem, outcome
+            evaluations, needed = 2 * evaluations, plan.criteria[option.criteria]
+
+    def _match(
+        self,
+        limit: float,
+        only: Criteria | None,
+        tick: Callable[[], None],
+        criteria: Criteria,
+        view: PoolView,
+        wanted: int,
+    ) -> Matches:
+        if criteria.needs_all:
+            limit = math.inf
+        elif only is not None and only is not criteria:
+            limit = 0
+        return self._matches.of(criteria, view, wanted, limit, tick)
+
+    def _outcome(self, plan: Plan, problem: Problem, tick: Callable[[], None]) -> Outcome:
         key = plan.key, problem
         outcome = self._outcomes.pop(key, None)
         if outcome is None:

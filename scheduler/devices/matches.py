@@ -46,8 +46,11 @@ class MatchCache:
         self._reads: dict[bytes, frozenset[str] | None] = {}
         self._matches: dict[tuple[bytes, bytes], Matches] = {}
 
-    def of(self, criteria: Criteria, view: PoolView, wanted: int, tick: Callable[[], None]) -> Matches:
-        """Return matches in which at least the `wanted` devices are known. `tick` is called before each slow step."""
+    def of(self, criteria: Criteria, view: PoolView, wanted: int, limit: float, tick: Callable[[], None]) -> Matches:
+        """Return the matches, after adding the `wanted` devices until `SelectorCache.evaluations` reaches `limit`.
+
+        `tick` is called before each slow step.
+        """
         if criteria.key not in self._reads:
             reads = self._selectors.reads(criteria.expressions, tick)
             if len(self._reads) >= _MAX_CRITERIA:
@@ -62,6 +65,8 @@ class MatchCache:
         if missing := wanted & ~found.known:
             tick()
             for index in indices(missing):
+                if self._selectors.evaluations >= limit:
+                    break
                 self._add(found, criteria.request, view.devices[index], index, tick)
                 found.known |= 1 << index
         return found

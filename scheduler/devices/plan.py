@@ -24,6 +24,7 @@ class Criteria(NamedTuple):
     request: Request
     key: bytes
     expressions: tuple[str, ...]
+    needs_all: bool
 
 
 class Option(msgspec.Struct, frozen=True, eq=False, gc=False):
@@ -96,7 +97,7 @@ class Plan:
         key = msgspec.json.encode((expressions, spec.tolerations, spec.capacity))
         criteria = self._known.setdefault((key, spec.admin_access, not count), len(self.criteria))
         if criteria == len(self.criteria):
-            self.criteria.append(Criteria(request, key, expressions))
+            self.criteria.append(Criteria(request, key, expressions, not count))
         constraints = tuple(number for number, names in scopes.items() if request.is_among(names))
         return Option(step, request.position, request.name, count, spec.admin_access, criteria, constraints)
 

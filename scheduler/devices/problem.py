@@ -12,7 +12,7 @@ from scheduler.devices.capacity import nanos
 from scheduler.devices.masks import indices, mask_of
 from scheduler.devices.picks import attribute_of, is_readable
 from scheduler.devices.pools import selects
-from scheduler.devices.requests import ALL, AllocationError
+from scheduler.devices.requests import AllocationError
 from scheduler.devices.usage import total_consumed
 
 if TYPE_CHECKING:
@@ -21,10 +21,13 @@ if TYPE_CHECKING:
     from scheduler.api.devices import DeviceAttribute
     from scheduler.api.node import Node
     from scheduler.devices.ledger import Ledger
-    from scheduler.devices.matches import MatchCache
+    from scheduler.devices.matches import Matches
     from scheduler.devices.plan import Criteria, Plan
     from scheduler.devices.pools import PoolDevice, PoolView
     from scheduler.devices.usage import PoolUses, Usage
+
+    Matcher = Callable[[Criteria, PoolView, int], Matches]
+    """Returns a pool's matches, given the mask of the devices that matter."""
 
 Amounts = tuple[tuple[int, tuple[int, ...]], ...]
 """For some devices, the index and an amount of each capacity, in billionths."""
@@ -33,12 +36,13 @@ Amounts = tuple[tuple[int, tuple[int, ...]], ...]
 class Offer(NamedTuple):
     """The candidates for one `Criteria`, and the capacity that they would give.
 
-    Reaching one of `errors` ends the search. Only a request for all devices has `blocked` ones, which are in use or
-    tainted.
+    Reaching one of `errors` ends the search. They include the `unknown` devices, whose selectors have not run. Only a
+    request for all devices has `blocked` ones, which are in use or tainted.
     """
 
     devices: int
     errors: int
+    unknown: int
     blocked: int
     amounts: Amounts
 
@@ -88,16 +92,14 @@ class _Stock(NamedTuple):
     here: int
 
 
-def problem_of(
-    plan: Plan, node: Node, views: Sequence[PoolView], usage: Usage, matches: MatchCache, tick: Callable[[], None]
-) -> Problem:
+def problem_of(plan: Plan, node: Node, views: Sequence[PoolView], usage: Usage, match: Matcher) -> Problem:
     """Return a node's problem. Raises AllocationError if a request for all devices cannot be evaluated."""
     stocks, offset = [], 0
     for view in views:
         stocks.append(_stock(view, usage.of(view.id), offset, node))
         offset += len(view.devices)
     rooms: dict[int, tuple[int, ...]] = {}
-    offers = tuple([_offer(criteria, stocks, matches, tick, rooms) for criteria in plan.criteria])
+    offers = tuple([_offer(criteria, stocks, match, rooms) for criteria in plan.criteria])
     candidates = shared = counted = 0
     for offer in offers:
         candidates |= offer.devices
@@ -127,26 +129,19 @@ def _stock(view: PoolView, uses: PoolUses, offset: int, node: Node) -> _Stock:
     return _Stock(view, uses, offset, whole | sharing, whole | sharing & ~view.layout.shared, sharing, here)
 
 
-def _offer(
-    criteria: Criteria,
-    stocks: Sequence[_Stock],
-    matches: MatchCache,
-    tick: Callable[[], None],
-    rooms: dict[int, tuple[int, ...]],
-) -> Offer:
+def _offer(criteria: Criteria, stocks: Sequence[_Stock], match: Matcher, rooms: dict[int, tuple[int, ...]]) -> Offer:
     """Return the offer, and add the free capacity of its devices to `rooms`."""
-    spec = criteria.request.spec
-    needs_all = spec.allocation_mode == ALL
-    devices = errors = blocked = 0
+    needs_all = criteria.needs_all
+    devices = errors = unknown = blocked = 0
     amounts = []
     for view, uses, offset, _, busy, sharing, here in stocks:
-        taken = 0 if spec.admin_access else busy
+        taken = 0 if criteria.request.spec.admin_access else busy
         wanted = (1 << len(view.devices)) - 1 & ~(0 if needs_all else taken)
         if needs_all and view.state:
             raise AllocationError(f"resource pool {view.id} is {view.state}")
         if not wanted:
             continue
-        found = matches.of(criteria, view, wanted, tick)
+        found = match(criteria, view, wanted)
         own, failed = found.suitable & wanted & here, (found.selector_errors | found.capacity_errors & here) & wanted
         if not needs_all:
             own &= ~found.tainted
@@ -154,12 +149,13 @@ def _offer(
             raise AllocationError(f"a device of pool {view.id} cannot be evaluated")
         devices |= own << offset
         errors |= failed << offset
+        unknown |= (wanted & ~found.known) << offset
         blocked |= (own & (taken | found.tainted)) << offset
         for index in indices(own & (view.layout.shared | sharing)) if found.amounts else ():
             if index in found.amounts:
                 amounts.append((offset + index, found.amounts[index]))
                 rooms[offset + index] = _room(view.devices[index], uses)
-    return Offer(devices, errors, blocked, tuple(amounts))
+    return Offer(devices, errors | unknown, unknown, blocked, tuple(amounts))
 
 
 def _room(entry: PoolDevice, uses: PoolUses) -> tuple[int, ...]:

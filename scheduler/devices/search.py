@@ -37,8 +37,7 @@ class Search(Walk):
             return found
         allocator = self._devices.allocator
         plan = allocator.plan(self.claims, self.requests)
-        problem = allocator.problem(plan, self.node, self.views, self._tick)
-        outcome = allocator.solve(plan, problem, self._tick)
+        problem, outcome = allocator.solve(plan, self.node, self.views, self._tick)
         if outcome.culprit is not None:  # The error of a selector or a capacity is raised while it is evaluated again.
             raise constraint_error(*self._candidates([outcome.culprit]))
         if outcome.error:

@@ -284,7 +284,7 @@ class Solver:
             for option in options:
                 offer = self._offers[option.criteria]
                 counts.append(option.count or offer.devices.bit_count())
-                risky = risky or bool(offer.errors or (option.constraints and not option.count))
+                risky = risky or bool(offer.errors or (not option.count and option.constraints and offer.devices))
             fewest, most = fewest + min(counts, default=0), most + max(counts, default=0)
             if fewest > MAX_RESULTS:
                 return []

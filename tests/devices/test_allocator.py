@@ -65,3 +65,13 @@ def test_a_search_that_is_interrupted_at_every_tick_still_ends():
         except TimeoutError:
             outcomes.append(None)
     assert (outcomes[:3], outcomes[-1], devices_of(cluster).allocator.searches) == ([None] * 3, False, 2)
+
+
+@pytest.mark.parametrize(("slot", "most"), [(0, 4), (20, 42), (99, 100)])
+def test_selectors_run_on_few_more_devices_than_the_search_reaches(slot, most):
+    cluster = cluster_with(cards("n", range(100)))
+    wanted = claim("c", exactly(selectors=selectors(f'device.attributes["{DRIVER}"].slot >= {slot}')))
+    search = Search(devices_of(cluster), [wanted], cluster.nodes.node(0), lambda: None)
+    assert search.run()
+    assert search.picks.by_claim[0][0].entry.device.name == f"n-{slot}"
+    assert devices_of(cluster).selectors.evaluations <= most

@@ -27,11 +27,11 @@ def result(search, run):
 def results(seed):
     """Yield the plain and the fast result for each claim set on each node. The plain one is None if it is too slow."""
     objects, claim_sets = generate(random.Random(seed))
-    cluster = cluster_with(*objects, nodes=NODES)
+    cluster, reference = (cluster_with(*objects, nodes=NODES) for _ in range(2))
     for claims in claim_sets:
         for row in range(len(NODES)):
-            arguments = devices_of(cluster), claims, cluster.nodes.node(row), lambda: None
-            plain, fast = Walk(*arguments), Search(*arguments)
+            plain = Walk(devices_of(reference), claims, reference.nodes.node(row), lambda: None)
+            fast = Search(devices_of(cluster), claims, cluster.nodes.node(row), lambda: None)
             yield result(plain, lambda walk=plain: walk.prepare() or walk.walk(steps=20_000)), result(fast, fast.run)
 
 
@@ -43,12 +43,13 @@ def differs(seed):
 
 
 @pytest.fixture
-def always_counting(monkeypatch):
-    """Small cases would rarely wait long enough for a second count."""
+def small_limits(monkeypatch):
+    """Small cases would rarely get a second count, or leave a selector for later."""
+    monkeypatch.setattr("scheduler.devices.allocator._FIRST_EVALUATIONS", 1)
     monkeypatch.setattr(solver, "_TRIES_PER_COUNT", 0)
 
 
-@pytest.mark.usefixtures("always_counting")
+@pytest.mark.usefixtures("small_limits")
 def test_generated_searches_agree_with_the_plain_search():
     kinds = dict.fromkeys((list, bool, str, type(None)), 0)
     for seed in range(CASES):
@@ -58,7 +59,7 @@ def test_generated_searches_agree_with_the_plain_search():
     assert min(kinds[list], kinds[bool], kinds[str]) > CASES / 4 > kinds[type(None)]
 
 
-@pytest.mark.usefixtures("always_counting")
+@pytest.mark.usefixtures("small_limits")
 @pytest.mark.parametrize(
     ("target", "fault"),
     [
@@ -82,7 +83,7 @@ def tries(objects, *claims):
     search.prepare()
     allocator = devices_of(cluster).allocator
     plan = allocator.plan(claims, search.requests)
-    own = solver.Solver(plan, allocator.problem(plan, search.node, search.views, lambda: None))
+    own = solver.Solver(plan, allocator.solve(plan, search.node, search.views, lambda: None)[0])
     assert own.run(lambda: None) == solver.Outcome()
     return own.tries
 

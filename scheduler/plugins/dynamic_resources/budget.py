@@ -13,6 +13,8 @@ if TYPE_CHECKING:
 
 _LONGEST: Final = 60.0
 """The limit when `filterTimeout` is 0 or larger. An attempt must end well before `--stall-timeout`."""
+_NODE_FACTOR: Final = 3
+"""A search that cannot skip any branch takes up to about twice as long as kube-scheduler's."""
 _PENALTY_SECONDS: Final = 60.0
 _PENALTY_SHARE: Final = 0.01
 
@@ -47,8 +49,11 @@ class Budgets:
         It is never below the small budget, so that a large gang of easy claims is not cut off.
         """
         small = self.seconds * _PENALTY_SHARE
-        penalized = bool(self._penalties) and self._penalties.get(claims, 0.0) > time.monotonic()
-        return Budget(small if penalized else max(time_left(namespace, self.seconds), small))
+        return Budget(small if self._is_penalized(claims) else max(time_left(namespace, self.seconds), small))
+
+    def start_node(self, search: Hashable) -> Budget:
+        """Return the budget for one node's search while no other pod waits. `search` identifies claims and node."""
+        return Budget(self.seconds * (_PENALTY_SHARE if self._is_penalized(search) else _NODE_FACTOR))
 
     def timed_out(self, claims: Hashable, node_seconds: float) -> None:
         """Record a timeout, and how long the last node took. If many easy nodes used the time, the retry goes on."""
@@ -56,3 +61,6 @@ class Budgets:
             now = time.monotonic()
             self._penalties = {key: end for key, end in self._penalties.items() if end > now}
             self._penalties[claims] = now + _PENALTY_SECONDS
+
+    def _is_penalized(self, claims: Hashable) -> bool:
+        return bool(self._penalties) and self._penalties.get(claims, 0.0) > time.monotonic()

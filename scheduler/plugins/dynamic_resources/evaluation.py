@@ -205,12 +205,12 @@ class Evaluation:
         """Return a node's verdict and score. If no other pod waits, the node has a time limit of its own."""
         start = time.monotonic()
         key = plan.key if self._budget else (plan.key, row)
-        tick = (self._budget or self._budgets.start(key)).tick
-        allocator, node = self.devices.allocator, self.devices.nodes.node(row)
+        tick = (self._budget or self._budgets.start_node(key)).tick
+        node = self.devices.nodes.node(row)
         views = self.devices.inventory.views(node)
         try:
             tick()
-            outcome = allocator.solve(plan, allocator.problem(plan, node, views, tick), tick)
+            _, outcome = self.devices.allocator.solve(plan, node, views, tick)
         except AllocationError:
             return Verdict.ERROR, 0
         except SearchTimeoutError:

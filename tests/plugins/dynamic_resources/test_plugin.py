@@ -6,6 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from scheduler.client.kinds import DEVICE_TAINT_RULES, RESOURCE_CLAIMS
+from scheduler.concurrency.allowance import share_time
 from scheduler.devices.solver import Solver
 from scheduler.framework.interface import PostFilterResult
 from scheduler.framework.status import SKIP, Code, PluginError, unschedulable
@@ -165,8 +166,11 @@ async def test_a_bad_selector_fails_only_its_own_pod():
     assert (rig.condition("bad").reason, rig.node_of("good")) == ("SchedulerError", "n")
 
 
-async def test_a_hard_search_yields_times_out_and_is_then_cut_short(monkeypatch):
-    monkeypatch.setattr(budget, "_LONGEST", 2.0)
+@pytest.mark.parametrize(("live", "first"), [(True, 0.5), (False, 1.5)])
+async def test_a_hard_search_yields_times_out_and_is_then_cut_short(monkeypatch, live, first):
+    monkeypatch.setattr(budget, "_LONGEST", 0.5)
+    if live:
+        share_time()
     starts, start = [], budget.Budget.__init__
     monkeypatch.setattr(
         budget.Budget, "__init__", lambda self, seconds: (starts.append(seconds), start(self, seconds))[1]
@@ -181,14 +185,14 @@ async def test_a_hard_search_yields_times_out_and_is_then_cut_short(monkeypatch)
     await attempt
     await rig.retry()
     assert "node n: timed out trying to allocate devices" in rig.message("hard")
-    assert starts == [2.0, 0.02]
+    assert starts == [first, 0.005]
 
 
 @pytest.mark.parametrize(("live", "puzzles", "attempts"), [(False, 3, 1), (True, 3, 3), (True, 1, 1)])
 async def test_a_pod_is_placed_although_its_searches_together_outlast_the_filter_timeout(
     monkeypatch, live, puzzles, attempts
 ):
-    """Each puzzle takes 9 s. A simulation gives every node 10 s, and a live attempt continues the previous one."""
+    """Each puzzle takes 9 s. A simulation limits each node, and a live attempt continues the previous one."""
     devices, hard = puzzle(10, 4)
     spare = [gpu(f"gpu-{index}", str(index), index) for index in range(10)]
     rig = DeviceRig(

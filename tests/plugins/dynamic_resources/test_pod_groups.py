@@ -70,11 +70,11 @@ async def test_the_members_searches_share_one_filter_timeout_in_a_live_scheduler
         monkeypatch.setattr(module, "time", SimpleNamespace(monotonic=rig.clock))
     solve, start = Allocator.solve, rig.clock.now
 
-    def for_three_seconds(allocator, plan, problem, tick):
+    def for_three_seconds(allocator, plan, node, views, tick):
         for _ in range(30):
             rig.clock.advance(0.1)
             tick()
-        return solve(allocator, plan, problem, tick)
+        return solve(allocator, plan, node, views, tick)
 
     monkeypatch.setattr(Allocator, "solve", for_three_seconds)
     rig.gpu_gang("g", 6)
