@@ -33,12 +33,13 @@ V = TypeVar("V")
 
 _FIRST_EVALUATIONS: Final = 4
 _MAX_PLANS: Final = 256
-_MAX_OUTCOMES: Final = 1 << 13
+_MAX_SIZE: Final = 1 << 18
+"""The total size of the problems whose outcomes are kept. That is about 30 MiB, or 10,000 typical problems."""
 _MAX_UNFINISHED: Final = 16
 
 
 class Allocator:
-    """Keeps the most recently used plans, outcomes and interrupted searches. `searches` counts the new ones."""
+    """Keeps recent plans, outcomes and interrupted searches. `searches` counts those that it has started."""
 
     def __init__(self, usage: Usage, selectors: SelectorCache) -> None:
         self._usage = usage
@@ -47,6 +48,7 @@ class Allocator:
         self._plans: dict[bytes, Plan] = {}
         self._outcomes: dict[tuple[bytes, Problem], Outcome] = {}
         self._unfinished: dict[tuple[bytes, Problem], Solver] = {}
+        self._size = 0
         self.searches = 0
 
     def plan(self, claims: Sequence[ResourceClaim], requests: Sequence[list[list[Request]]]) -> Plan:
@@ -93,19 +95,24 @@ class Allocator:
 
     def _outcome(self, plan: Plan, problem: Problem, tick: Callable[[], None]) -> Outcome:
         key = plan.key, problem
-        outcome = self._outcomes.pop(key, None)
-        if outcome is None:
-            solver = self._unfinished.pop(key, None) if self._unfinished else None
-            if solver is None:
-                solver = Solver(plan, problem)
-                self.searches += 1
-            try:
-                outcome = solver.run(tick)
-            except Exception:
-                if solver.interrupted:
-                    _keep(self._unfinished, key, solver, _MAX_UNFINISHED)
-                raise
-        return _keep(self._outcomes, key, outcome, _MAX_OUTCOMES)
+        outcome = self._outcomes.get(key)
+        if outcome is not None:
+            return outcome
+        solver = self._unfinished.pop(key, None) if self._unfinished else None
+        if solver is None:
+            solver = Solver(plan, problem)
+            self.searches += 1
+        try:
+            outcome = solver.run(tick)
+        finally:
+            if solver.interrupted:
+                _keep(self._unfinished, key, solver, _MAX_UNFINISHED)
+        if self._size >= _MAX_SIZE:
+            self._outcomes.clear()
+            self._size = 0
+        self._outcomes[key] = outcome
+        self._size += len(plan.steps) + problem.size
+        return outcome
 
 
 def _keep(cache: dict[K, V], key: K, value: V, size: int) -> V:

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from scheduler.devices.selectors import SelectorCache
 
 _MAX_CRITERIA: Final = 1024
-_MAX_MATCHES: Final = 1 << 15
+_MAX_MATCHES: Final = 1 << 14
 
 
 class Matches(msgspec.Struct, gc=False):

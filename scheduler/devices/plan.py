@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 from typing import TYPE_CHECKING, NamedTuple
 
 import msgspec
@@ -94,7 +95,7 @@ class Plan:
     def _option(self, step: int, request: Request, scopes: dict[int, tuple[str, ...]]) -> Option:
         spec, count = request.spec, _count(request)
         expressions = tuple(map(expression_of, (*request.device_class.spec.selectors, *spec.selectors)))
-        key = msgspec.json.encode((expressions, spec.tolerations, spec.capacity))
+        key = hashlib.sha256(msgspec.json.encode((expressions, spec.tolerations, spec.capacity))).digest()
         criteria = self._known.setdefault((key, spec.admin_access, not count), len(self.criteria))
         if criteria == len(self.criteria):
             self.criteria.append(Criteria(request, key, expressions, not count))

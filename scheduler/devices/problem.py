@@ -76,6 +76,12 @@ class Problem(NamedTuple):
     counted: int
     rooms: Amounts
 
+    @property
+    def size(self) -> int:
+        """A measure of its memory, in units of about 100 bytes."""
+        offers = sum([2 + len(offer.amounts) for offer in self.offers])
+        return 8 + offers + 2 * len(self.rooms) + sum([len(values.groups) for values in self.values])
+
 
 class _Stock(NamedTuple):
     """A pool on a node. Its masks are over the pool's own devices.

@@ -32,7 +32,8 @@ _TRIES_PER_TICK: Final = 256
 _TRIES_PER_COUNT: Final = 4
 """After a count that proved nothing, the next waits for this many tries for each request that it covered."""
 _LOOKAHEAD: Final = 64
-_MAX_FAILURES: Final = 1 << 15
+_FAILURE_WORDS: Final = 1 << 20
+"""The memory for the states that have failed, in words of 8 bytes."""
 
 Pick = tuple["Option", int]
 """A request, and the index of a device."""
@@ -164,7 +165,7 @@ class Solver:
                 too_many += 1
         if too_many == len(options) and not (opens_claim and claim):
             raise TooManyDevicesError
-        if len(self._failures) >= _MAX_FAILURES:
+        if len(self._failures) * (32 + len(state.rooms) + len(key)) >= _FAILURE_WORDS:
             self._failures.clear()
         self._failures.add(key)
         return False
