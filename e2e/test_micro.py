@@ -1,4 +1,4 @@
-"""The benchmark of the cycle alone: that each workload does what it says, and the table."""
+"""The benchmarks of the cycle alone and of device searches: that each workload does what it says, and the table."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from e2e.perf import micro
+from e2e.perf import devices, micro
 from e2e.perf.cycles import EVENTS, WARM_UP, WORKLOADS, Bench, MisfitError, time_cycles, time_events
 
 if TYPE_CHECKING:
@@ -87,3 +87,12 @@ def test_an_unknown_workload_is_refused_with_those_that_there_are(capsys: pytest
     with pytest.raises(SystemExit):
         micro.main(["--workloads", "basics"])
     assert "no such workload: basics; there are basic," in capsys.readouterr().err
+
+
+def test_the_device_benchmark_measures_both_schedulers_and_compares_their_answers(monkeypatch):
+    result = devices.measure("mig", 8, rounds=1)
+    assert 0 < result["feasible"] < 8
+    assert devices.row(result).startswith(f"| mig | 8 | {result['feasible']} |")
+    monkeypatch.setattr(devices, "run_oracle", lambda _line: {"seconds": 1, "feasible": 8, "evaluated": 8})
+    with pytest.raises(RuntimeError, match="feasible nodes"):
+        devices.measure("mig", 8, rounds=1)
