@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from scheduler.queue.entry import QueuedPod
 
 
-class GroupScheduler:
+class GroupScheduler(Protocol):
     """Schedules one kind of PodGroup on the shared cluster state. Every method does nothing by default.
 
     Kubernetes' gangs take their turn in the queue (`schedule`), Volcano runs sessions beside it (`take_turn`), and
@@ -33,12 +33,15 @@ class GroupScheduler:
 
     def set_member(self, pod: PodInfo) -> None:
         """Add or update any pod, before the cluster state and the queue see it."""
+        del pod
 
     def set_pod(self, pod: Pod, info: PodInfo) -> None:
         """Add or update any pod, after the cluster state and the queue have seen it."""
+        del pod, info
 
     def remove_pod(self, uid: str) -> None:
         """Remove a pod, if it is known."""
+        del uid
 
     def queues(self, pod: PodInfo) -> bool:
         """Return whether the pod waits in the queue as part of a group, which is passed to `schedule`."""
@@ -47,6 +50,7 @@ class GroupScheduler:
 
     def schedule(self, queued: QueuedPod) -> None:
         """Run the attempt of a popped group."""
+        del queued
 
     def describe(self, pod: PodInfo) -> str:
         """Return the state of a queued member's group in one line."""
@@ -58,6 +62,7 @@ class GroupScheduler:
 
         The loop calls this before each time slice and after `SchedulingQueue.wake`, and runs no attempt meanwhile.
         """
+        return
 
     @property
     def takes_turns(self) -> bool:

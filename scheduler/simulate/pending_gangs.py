@@ -92,7 +92,7 @@ def _explained(
     if start is not None:
         first = _explainer(start.scheduler, api_group, options._replace(replay=True))
         if (replayed := in_one_go(first.group(key))) is not None and replayed.result == UNSCHEDULABLE:
-            return replayed, first.waiting().get(key, ())
+            return replace(replayed, phase=view.phase, queue=view.queue), first.waiting().get(key, ())
     view = in_one_go(final.group(key))
     return view and replace(view, not_tried=(*view.not_tried, *([_AT_THE_END] if view.helps else []))), ()
 

@@ -20,7 +20,7 @@ def test_each_kind_is_registered_under_its_api_group():
 async def test_the_defaults_leave_scheduling_alone():
     rig = GangRig()
     rig.scheduler.pod_groups = None
-    rig.scheduler.groups = GroupScheduler()
+    rig.scheduler.groups = type("Idle", (GroupScheduler,), {})()
     rig.put(machine("n"), plain("p"))
     await rig.run()
     assert rig.bound() == {"p": "n"}

@@ -118,7 +118,7 @@ class DryRun:
     def _victims(self, cycle: Cycle) -> list[PodInfo]:
         """Return the bound pods that are leaving the pod's nominated node, or else those that it would preempt."""
         state, pod = self._state, cycle.pod
-        victims = [one for one in state.pods.on_node(state.nominations.node_of(pod.uid)) if one.terminating]
+        victims = [one for one in state.pods.on_node(pod.nominated_node_name) if one.terminating]
         if not victims and len(state.nodes):
             before = state.nodes.log.end
             preview = preemption(self.profiles.of(pod), cycle)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from contextlib import ExitStack
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -118,17 +117,12 @@ class KubernetesExplainer(QueuedExplainer):
             yield Blocker(sentence=problem, limit="mismatch")
 
     def _place(self, gang: QueuedGang, dry: DryRun, near: Collection[str]) -> tuple[list[Trial], Sequence[Blocker]]:
-        search, nominations = _DrySearch(self._scheduler, gang, dry, near), self._state.nominations
-        with ExitStack() as stack:  # As in an attempt, no member's nomination blocks a peer.
-            for pod in gang.pending:
-                if node := nominations.node_of(pod.uid):
-                    stack.callback(nominations.add, self._scheduler.unscheduled.get(pod.uid) or pod, node)
-                    nominations.remove(pod.uid)
-            results = search.results()
-            trials = [_trial(gang, placement, result) for placement, result in results]
-            if trials and not trials[0].complete:
-                search.cycles = [each.cycle for each in results[0][1].tried]
-                trials = self._with_preemption(gang, search, dry) or trials
+        search = _DrySearch(self._scheduler, gang, dry, near)
+        results = search.results()
+        trials = [_trial(gang, placement, result) for placement, result in results]
+        if trials and not trials[0].complete:
+            search.cycles = [each.cycle for each in results[0][1].tried]
+            trials = self._with_preemption(gang, search, dry) or trials
         if not trials and not near:
             return [], [Blocker(sentence=f"no node has the label {gang.topology_key}", limit="topology")]
         return trials, ()

@@ -106,6 +106,7 @@ def misfit_facts(
         setting = [] if misfit.domain is None else [f"in {misfit.topology_key}={misfit.domain}"]
         setting += [f"beside {count(len(misfit.peers), 'other member')}"] if misfit.peers else []
         summary = ", ".join([*setting, sentence(survey, groups_of(survey), misfit.pod.name)])
+        summary = summary[0].upper() + summary[1:] if setting else summary
         nearest = nearest_miss(survey)
         constraints = collect(survey, ConstraintExplainer, lambda one: one.constraints(survey, _no_reason))
         facts = collect(survey, FilterExplainer, lambda one: _texts(one.facts(survey, _no_reason)))

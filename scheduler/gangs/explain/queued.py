@@ -5,6 +5,7 @@ from __future__ import annotations
 import abc
 import dataclasses
 import time
+from contextlib import ExitStack, contextmanager
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
@@ -146,14 +147,26 @@ class QueuedExplainer(CompetingGangs):
             )
         blocked = {self._scheduler.blocked.get(pod.scheduler_name, "") for pod in gang.pending} - {""}
         blockers = [*(Blocker(sentence=text, limit="error") for text in sorted(blocked)), *self._blockers(gang)]
-        trials, more = self._place(gang, dry, near) if gang.pending else ([], ())
+        with self._without_nominations(gang):
+            trials, more = self._place(gang, dry, near) if gang.pending else ([], ())
         return GangOutcome(gang, trials, [*blockers, *more])
+
+    @contextmanager
+    def _without_nominations(self, gang: QueuedGang) -> Iterator[None]:
+        """Hide the nominations of the pending members, so that none blocks a peer."""
+        nominations, own = self._state.nominations, {pod.uid for pod in gang.pending}
+        with ExitStack() as stack:
+            for node in set(map(nominations.node_of, own)):
+                for pod in (pod for pod in nominations.on_node(node) if pod.uid in own):
+                    nominations.remove(pod.uid)
+                    stack.callback(nominations.add, pod, node)
+            yield
 
     def _describe(self, outcome: GangOutcome, member: PodInfo | None) -> GroupExplanation:
         gang, misfit = outcome.gang, outcome.misfit(member)
         facts: tuple[str, ...] = ()
         if misfit is not None and outcome.best.failures:
-            with self.competitors.placed(0, gang.pending, changed=False):
+            with self.competitors.placed(0, gang.pending, changed=False), self._without_nominations(gang):
                 facts = misfit_facts(self._state, self.competitors.profiles.of(misfit.pod), misfit)
         if facts and outcome.ahead:
             facts += (f"{count(outcome.ahead, 'pod')} ahead of it in the queue took a node first",)

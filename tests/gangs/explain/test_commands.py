@@ -30,7 +30,7 @@ def test_a_gang_is_explained_without_flags(berth, kind):
     view = berth.explain([*NODES, *gang(kind, "g", 3, cpu=2)])
     assert (view["apiGroup"], view["result"], view["minMember"], view["fit"]) == (kind, "Unschedulable", 3, 2)
     assert view["sentence"] == "default/g cannot start: it needs 3 members, and 2 found room"
-    assert view["facts"][0] == "beside 2 other members, g-2 fits on none of 2 nodes: both lack CPU"
+    assert view["facts"][0] == "Beside 2 other members, g-2 fits on none of 2 nodes: both lack CPU"
     assert [(one["state"], one["count"]) for one in view["members"]] == [("Fits", 2), ("Unschedulable", 1)]
     assert list(helps(view).values()) == [
         {"minCount" if kind == KUBERNETES else "minMember": "2"},

@@ -95,6 +95,16 @@ async def test_the_search_leaves_members_waiting_at_permit():
     await rig.close()
 
 
+async def test_the_nominations_of_released_members_do_not_block_their_peers():
+    nodes = map(coscheduling.node, "ab")
+    rig = coscheduling.Rig(*nodes, coscheduling.group("g", 3), *coscheduling.members("g", 3))
+    for name, node in (("g-1", "a"), ("g-2", "b")):
+        rig.scheduler.state.nominations.add(rig.info(name), node)
+    before = traces(rig)
+    assert (await api_of(rig).pod_group("default", "g")).fit == 2
+    assert traces(rig) == before
+
+
 @pytest.mark.parametrize("cancel", [False, True])
 async def test_a_suspended_dry_run_defers_events_and_is_undone(monkeypatch, cancel):
     monkeypatch.setattr("scheduler.concurrency.suspension._CHECKPOINT_INTERVAL", 0)

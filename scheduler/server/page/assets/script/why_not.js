@@ -44,7 +44,7 @@ export function helpButton(source, path, announce) {
 function fresh(evaluation, source) {
   const text = source.live
     ? `Fresh evaluation, ${relative(evaluation.time, Date.now())}. The cluster was not changed.`
-    : "Evaluated after all other pods were tried.";
+    : evaluation.group ? "Evaluated as a whole group." : "Evaluated after all other pods were tried.";
   const when = el("p.dim.small", {}, text);
   if (evaluation.group) return [when, el("p", {}, evaluation.decision.summary.message), groupExplanation(evaluation.group)];
   const room = preemption(evaluation.preemption);
