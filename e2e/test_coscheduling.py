@@ -112,7 +112,7 @@ def test_gangs_and_statuses_after_a_reload(control_plane, emptied, add_nodes, tm
         output = cli(
             "simulate", "--from-cluster", f"--kubeconfig={control_plane.kubeconfig()}", "-ojson", f"--config={file}"
         )
-        assert f"PodGroup {emptied}/l needs nodes for 3 pods" in output
+        assert f"PodGroup {emptied}/l cannot start: it needs 3 members" in output
         assert berth.stop() == 0
         assert "Traceback" not in berth.log
 
