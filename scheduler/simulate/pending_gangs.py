@@ -25,8 +25,10 @@ if TYPE_CHECKING:
 _WORK_BUDGET: Final = 40_000
 """The limit on dry runs times their size, in pending pods and tens of nodes. `_MIN_DRY_RUNS` are always allowed."""
 _MIN_DRY_RUNS: Final = 30
+_MAX_GROUPS: Final = 100
 _MAX_REPLAYED: Final = 1000
 """The most pending pods with which dry runs start from the beginning of the simulation."""
+_NO_SEARCH: Final = "too many groups wait to try changes for each: use berth explain podgroup"
 _AT_THE_END: Final = "changes were tried on the end state: pods that this simulation placed may take the new room"
 
 
@@ -35,7 +37,7 @@ class PendingGangs(NamedTuple):
 
     explanations: tuple[GroupExplanation, ...]
     decisions: Sequence[PodDecision]
-    skipped: tuple[str, ...]
+    skipped: list[str]
 
 
 def explain_gangs(
@@ -47,54 +49,50 @@ def explain_gangs(
     pods that are scheduled before a gang may use them too. That is impossible if pods come and go during the run.
     """
     scheduler = simulation.scheduler
-    waiting = [(one, key, pods) for one in gang_explainers(scheduler) for key, pods in sorted(one.waiting().items())]
+    waiting = [
+        (one.api_group, key, pods) for one in gang_explainers(scheduler) for key, pods in sorted(one.waiting().items())
+    ]
     if not waiting:
-        return PendingGangs((), decisions, ())
+        return PendingGangs((), decisions, [])
     pods_change = world.rollouts or world.draining or world.waits_for
     start = None if pods_change or len(decisions) > _MAX_REPLAYED else again()
     if start is not None:
         start.prepare()
     pending = len(decisions) if start is not None else sum(decision.node is None for decision in decisions)
     budget = max(_WORK_BUDGET // (pending + len(scheduler.state.nodes) // 10 + 1), _MIN_DRY_RUNS)
+    most = min(budget, _MAX_GROUPS)
     views: list[GroupExplanation] = []
     members: dict[str, tuple[str, GroupExplanation | None]] = {}
-    skipped = []
-    for explainer, key, pods in waiting:
-        view = None
-        if budget > 0:
-            options = GroupOptions(seconds=math.inf, dry_runs=min(budget, MAX_DRY_RUNS))
-            view, names = _explained(scheduler, start, explainer.api_group, key, pods, options)
-            budget -= 2 + (view.tried if view is not None else 0)
-        else:
-            names = []
-            skipped.append(key)
-        views += [replace(view, time="")] if view is not None else []
-        members |= dict.fromkeys((pod.key for pod in (*pods, *names)), (key, view))
-    return PendingGangs(
-        tuple(views), [_with_group(one, *members.get(one.pod, ("", None))) for one in decisions], (*skipped,)
-    )
+    for index, (api_group, key, pods) in enumerate(waiting):
+        options = GroupOptions(seconds=math.inf, dry_runs=min(budget, MAX_DRY_RUNS))
+        final = _explainer(scheduler, api_group, options)
+        first = None if start is None else _explainer(start.scheduler, api_group, options._replace(replay=True))
+        view = _explained(final, first, key, pods) if index < most else None
+        if view is not None:
+            budget -= 1 + view.tried
+            views.append(replace(view, time=""))
+        uncreated = first.waiting().get(key, ()) if first is not None and not pods else ()
+        members |= dict.fromkeys((pod.key for pod in (*pods, *uncreated)), (key, view))
+    decisions = [_with_group(one, *members.get(one.pod, ("", None))) for one in decisions]
+    return PendingGangs(tuple(views), decisions, [key for _, key, _ in waiting[most:]])
 
 
 def _explained(
-    scheduler: Scheduler,
-    start: Simulation | None,
-    api_group: str,
-    key: str,
-    pods: Sequence[PodInfo],
-    options: GroupOptions,
-) -> tuple[GroupExplanation | None, Sequence[PodInfo]]:
-    """Return a gang's explanation, and its members that the simulation never created."""
-    final = _explainer(scheduler, api_group, options)
+    final: GangExplainer, first: GangExplainer | None, key: str, pods: Sequence[PodInfo]
+) -> GroupExplanation | None:
+    """Explain a gang with the explainer of the `first` state if that applies, or else with that of the `final` one."""
     view = in_one_go(final.group(key, advise=False))
-    if view is None or view.result != UNSCHEDULABLE:
-        # It has its minimum, or its attempts failed for a reason that dry runs do not model.
-        return (in_one_go(final.evaluate(pods[0])).group if pods else None), ()
-    if start is not None:
-        first = _explainer(start.scheduler, api_group, options._replace(replay=True))
-        if (replayed := in_one_go(first.group(key))) is not None and replayed.result == UNSCHEDULABLE:
-            return replace(replayed, phase=view.phase, queue=view.queue), first.waiting().get(key, ())
-    view = in_one_go(final.group(key))
-    return view and replace(view, not_tried=(*view.not_tried, *([_AT_THE_END] if view.helps else []))), ()
+    if view is None or (view.result != UNSCHEDULABLE and not pods):
+        return None
+    if final.options.dry_runs <= 0:
+        return replace(view, not_tried=(*view.not_tried, _NO_SEARCH))
+    if view.result == UNSCHEDULABLE and first is not None:
+        replayed = in_one_go(first.group(key))
+        if replayed is not None and replayed.result == UNSCHEDULABLE:
+            return replace(replayed, phase=view.phase, queue=view.queue)
+    # A group that is not unschedulable has its minimum, and the question is what would place its next member.
+    view = in_one_go(final.group(key)) if view.result == UNSCHEDULABLE else in_one_go(final.evaluate(pods[0])).group
+    return replace(view, not_tried=(*view.not_tried, _AT_THE_END)) if view is not None and view.helps else view
 
 
 def _explainer(scheduler: Scheduler, api_group: str, options: GroupOptions) -> GangExplainer:

@@ -206,7 +206,7 @@ def _explain_gangs(
 
     gangs = explain_gangs(simulation, decisions, world, lambda: setting.of_world(world, given))
     if gangs.skipped:
-        names = abbreviated(list(gangs.skipped))
+        names = abbreviated(gangs.skipped)
         setting.manifests.notes.append(f"Too many groups wait to explain {names}: use berth explain podgroup.")
     return for_selected_cluster(gangs.explanations, setting.namespace), gangs.decisions
 

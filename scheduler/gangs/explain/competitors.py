@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from scheduler.cycle.scheduler import Scheduler
     from scheduler.queue.entry import QueuedPod
 
-_MAX_REJECTIONS: Final = 500
+_MAX_REJECTIONS: Final = 2000
 """A dry run stops placing competitors after this many decisions that found no node."""
 CUT_SHORT: Final = "not all other waiting pods were tried: they may take the room that a change makes"
 

@@ -24,7 +24,7 @@ from scheduler.gangs.explain.dry_run import DryRun
 from scheduler.gangs.explain.members import may_depend_on_ties
 from scheduler.gangs.explain.misfit import misfit_facts
 from scheduler.gangs.explain.outcome import GangOutcome, QueuedGang
-from scheduler.gangs.explain.search import ChangeSearch
+from scheduler.gangs.explain.search import ChangeSearch, Effects
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Hashable, Iterator, Sequence
@@ -235,8 +235,9 @@ class _Search(ChangeSearch[GangOutcome]):
     def _by_chance(self, outcome: GangOutcome) -> bool:
         return bool(outcome.ahead) or may_depend_on_ties(outcome.gang.pending)
 
-    def _effects(self, outcome: GangOutcome) -> tuple[int, int]:
-        return len(outcome.best.victims), outcome.ahead - self._baseline.ahead
+    def _effects(self, outcome: GangOutcome) -> Effects:
+        pending = len(outcome.gang.pending) - len(outcome.best.nodes)
+        return Effects(len(outcome.best.victims), outcome.ahead - self._baseline.ahead, pending)
 
 
 def too_few_members(gang: QueuedGang, existing: int) -> Iterator[Blocker]:

@@ -8,14 +8,14 @@ from __future__ import annotations
 
 import abc
 import time
-from typing import TYPE_CHECKING, Final, Generic, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Final, Generic, NamedTuple, TypeAlias, TypeVar
 
 from msgspec.structs import replace
 
 from scheduler.explain.groups import MAX_DRY_RUNS
 from scheduler.explain.views import GroupHelp
 from scheduler.framework.explain.kubectl import combined, shell_lines
-from scheduler.framework.explain.wording import count
+from scheduler.framework.explain.wording import count, listed
 from scheduler.gangs.explain.changes import Candidate
 
 if TYPE_CHECKING:
@@ -34,11 +34,28 @@ Sizes: TypeAlias = dict[Candidate, int]
 R = TypeVar("R")
 
 
+class Effects(NamedTuple):
+    """How many more pods a change has evicted and placed ahead of the gang, and how many members it leaves pending."""
+
+    evicted: int
+    ahead: int
+    pending: int
+
+    def __str__(self) -> str:
+        texts = (
+            f"evicts {count(self.evicted, 'pod')}",
+            f"also places {count(self.ahead, 'other waiting pod')}",
+            f"leaves {count(self.pending, 'member')} pending",
+        )
+        shown = [text for text, number in zip(texts, self, strict=True) if number > 0]
+        return f", which {listed(shown)}" if shown else ""
+
+
 class ChangeSearch(abc.ABC, Generic[R]):
     """A search that starts from `baseline`, the result of a dry run without changes.
 
-    At most `dry_runs` changes are tried, and none after `deadline`, a `time.monotonic` value. `notes` says what was
-    skipped.
+    After `dry_runs` changes, only one that has succeeded is still made smaller. Nothing is tried after `deadline`, a
+    `time.monotonic` value. `notes` says what was skipped.
     """
 
     def __init__(self, baseline: R, deadline: float, dry_runs: int = MAX_DRY_RUNS) -> None:
@@ -69,8 +86,8 @@ class ChangeSearch(abc.ABC, Generic[R]):
         """Return whether a success may depend on how ties between nodes were broken."""
 
     @abc.abstractmethod
-    def _effects(self, outcome: R) -> tuple[int, int]:
-        """Return how many more pods than in the baseline were evicted, and placed ahead of the group."""
+    def _effects(self, outcome: R) -> Effects:
+        """Return what else a successful change does, compared with the baseline."""
 
     def advise(self, view: GroupExplanation) -> Steps[GroupExplanation]:
         """Return the explanation with the results of `run`."""
@@ -78,7 +95,7 @@ class ChangeSearch(abc.ABC, Generic[R]):
         return replace(view, helps=helps, tried=self.tried, not_tried=(*view.not_tried, *self.notes.values()))
 
     def run(self) -> Steps[tuple[GroupHelp, ...]]:
-        """Return the verified suggestions, one of each kind, yielding before each dry run."""
+        """Return the verified suggestions, one of each kind and those for the whole gang first. Yield often."""
         found: dict[frozenset[str], tuple[Sizes, R]] = {}
         frontier: list[tuple[Sizes, R]] = [({}, self._baseline)]
         for applied, before in frontier:
@@ -100,7 +117,8 @@ class ChangeSearch(abc.ABC, Generic[R]):
         if found and self._stopped_waiting():
             self.notes["changed"] = "the group stopped waiting during the search: evaluate it again"
             return ()
-        helps = (self._help(sizes, outcome) for sizes, outcome in found.values())
+        ranked = sorted(found.values(), key=lambda one: self._effects(one[1]).pending > 0)
+        helps = (self._help(sizes, outcome) for sizes, outcome in ranked)
         return tuple({frozenset(one.kind.split("+")): one for one in helps}.values())
 
     def _stopped_waiting(self) -> bool:
@@ -108,18 +126,18 @@ class ChangeSearch(abc.ABC, Generic[R]):
         controls = (self._dry_run((), seed) for seed in range(TIE_BREAKS))
         return all(control is None or self._admits(control) for control in controls)
 
-    def _exhausted(self) -> bool:
-        if self.tried < self._dry_runs and time.monotonic() < self._deadline:
+    def _exhausted(self, *, finishing: bool = False) -> bool:
+        if (finishing or self.tried < self._dry_runs) and time.monotonic() < self._deadline:
             return False
         self.notes["budget"] = (
             f"the search stopped after {count(self.tried, 'dry run')}: other or smaller changes may help"
         )
         return True
 
-    def _try(self, sizes: Sizes) -> Steps[R | None]:
+    def _try(self, sizes: Sizes, *, finishing: bool = False) -> Steps[R | None]:
         """Return the result of a change, or None if it was not tried."""
         yield
-        if self._exhausted():
+        if self._exhausted(finishing=finishing):
             return None
         self.tried += 1
         return self._dry_run(_changes(sizes), 0)
@@ -128,7 +146,7 @@ class ChangeSearch(abc.ABC, Generic[R]):
         """Return whether a change that succeeded once does so however ties between nodes are broken."""
         for seed in range(1, TIE_BREAKS) if self._by_chance(outcome) else ():
             yield
-            if time.monotonic() >= self._deadline and self._exhausted():
+            if self._exhausted(finishing=True):
                 return False
             other = self._dry_run(_changes(sizes), seed)
             if other is None or not self._admits(other):
@@ -154,7 +172,7 @@ class ChangeSearch(abc.ABC, Generic[R]):
             while sizes[candidate] - too_small > 1:
                 size = min(max(2 * too_small, too_small + 1), (too_small + sizes[candidate]) // 2)
                 smaller = {**sizes, candidate: size}
-                after = yield from self._try(smaller)
+                after = yield from self._try(smaller, finishing=True)
                 if (
                     after is not None
                     and self._admits(after)
@@ -167,13 +185,9 @@ class ChangeSearch(abc.ABC, Generic[R]):
 
     def _help(self, sizes: Sizes, outcome: R) -> GroupHelp:
         changes = [(candidate.kind, candidate.sized(size)) for candidate, size in sizes.items() if size]
-        evicted, ahead = self._effects(outcome)
-        effects = [f"evicts {count(evicted, 'pod')}"] if evicted else []
-        effects += [f"also places {count(ahead, 'other waiting pod')}"] if ahead > 0 else []
         return GroupHelp(
             kind="+".join(kind for kind, _ in changes),
-            sentence=" and ".join(change.text for _, change in changes)
-            + (f", which {' and '.join(effects)}" if effects else ""),
+            sentence=" and ".join(change.text for _, change in changes) + str(self._effects(outcome)),
             commands=shell_lines(combined(change.kubectl for _, change in changes)),
             change={
                 f"{index}.{key}" if changes[1:] else key: value

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from scheduler.explain.groups import MAX_DRY_RUNS, UNSCHEDULABLE
 from scheduler.gangs.explain.members import may_depend_on_ties
-from scheduler.gangs.explain.search import ChangeSearch
+from scheduler.gangs.explain.search import ChangeSearch, Effects
 from scheduler.volcano.explain.cluster_changes import cluster_candidates
 from scheduler.volcano.explain.object_changes import group_candidates, queue_candidates, quota_candidates
 from scheduler.volcano.explain.outcome import Outcome
@@ -69,10 +69,11 @@ class Search(ChangeSearch[Outcome]):
         pods = [task.pod for task in outcome.pending]
         return bool(outcome.ahead or _bound_for_others(outcome)) or may_depend_on_ties(pods)
 
-    def _effects(self, outcome: Outcome) -> tuple[int, int]:
+    def _effects(self, outcome: Outcome) -> Effects:
         before = self._baseline
         evicted = outcome.session.evictions.keys() - before.session.evictions.keys()
-        return len(evicted), outcome.ahead + _bound_for_others(outcome) - before.ahead - _bound_for_others(before)
+        ahead = outcome.ahead + _bound_for_others(outcome) - before.ahead - _bound_for_others(before)
+        return Effects(len(evicted), ahead, sum(not outcome.places(task) for task in outcome.pending))
 
 
 def _bound_for_others(outcome: Outcome) -> int:

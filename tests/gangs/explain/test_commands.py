@@ -33,10 +33,11 @@ def test_a_gang_is_explained_without_flags(berth, kind):
     assert view["facts"][0] == "Beside 2 other members, g-2 fits on none of 2 nodes: both lack CPU"
     assert [(one["state"], one["count"]) for one in view["members"]] == [("Fits", 2), ("Unschedulable", 1)]
     assert list(helps(view).values()) == [
-        {"minCount" if kind == KUBERNETES else "minMember": "2"},
         {"cpu": "1500m", "member": "g-0"},
         {"like": "n0", "count": "1"},
+        {"minCount" if kind == KUBERNETES else "minMember": "2"},
     ]
+    assert view["helps"][-1]["sentence"].endswith("from 3 to 2, which leaves 1 member pending")
     assumed = {KUBERNETES: "GenericWorkload=true for", COSCHEDULING: "plugin Coscheduling", VOLCANO: "default conf"}
     assert [one for one, text in assumed.items() if text in berth.err] == [kind]
 
