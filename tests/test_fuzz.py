@@ -33,6 +33,7 @@ def test_mutated_inputs_show_no_defect(name):
         ("quantities", "scheduler.api.amount._divided_away_from_zero", 0),
         ("times", "e2e.fuzz.values.parse_time", 0.0),
         ("selectors", "scheduler.api.selectors._bounds", None),
+        ("device-selectors", "scheduler.devices.cel.selector.Selector.matches", None),
         ("watch-lines", "scheduler.cache.state.ClusterState.remove_pod", None),
         pytest.param("kernels", "scheduler.kernels._compiled.narrowed", 0, marks=pytest.mark.compiled),
     ],

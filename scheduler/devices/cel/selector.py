@@ -138,6 +138,8 @@ def _compile(text: str, *, list_attributes: bool) -> tuple[cel.Expression, synta
         if checked.type not in ("bool", "dyn"):
             raise CompileError(f"must evaluate to bool or the unknown type, not {checked.type}")
         untyped_optionals = any(node.hides(syntax.OPTIONAL) for node in checked.walk())
+        if untyped_optionals and checked.type == "dyn":  # the library cannot convert such a result safely
+            raise unsupported("a result that may be an optional")
         checked = domains.with_plain_fields(source.without_accessors(checked))
         rewritten = rewrite(domains.with_defaults(checked), bounds, untyped_optionals=untyped_optionals)
         program = environment.runtime().deserialize(syntax.encode(rewritten))

@@ -106,6 +106,7 @@ UNSUPPORTED = {
     '[device.attributes][0]["none"].size() == 0': "putting device.attributes",
     '(true ? device.capacity : {})["none"].size() == 0': "putting device.attributes",
     'optional.of(device).attributes["none"].hasValue()': "putting device.attributes",
+    "dyn($A.?healthy)": "a result that may be an optional",
     "dyn(device).size() == 4": "mixing device",
     "[optional.of(1)].indexOf(optional.none()) == 0": "indexOf with an optional",
     "{1: optional.of(1)}.includes(1)": "includes with an optional",
