@@ -6,7 +6,7 @@ import copy
 from collections.abc import Callable
 
 from tests.advice.case import Case, Json, Step
-from tests.advice.pods import HOST, REQUIRED, ZONE, priority_class, storage_capacity, volume_claim
+from tests.advice.pods import REQUIRED, ZONE, priority_class, storage_capacity, volume_claim
 from tests.simulate.devices.gpus import manifest
 
 Applier = Callable[[Case, Step], None]
@@ -105,25 +105,11 @@ def _raise_priority(case: Case, step: Step) -> None:
 
 
 def _add_nodes(case: Case, step: Step) -> None:
-    """Use --add-nodes for copies, and write manifests for nodes that differ from their model."""
-    change = {key: value for key, value in step.change.items() if key not in ("pool", "likeByZone")}
-    like, count, zone = change.pop("like"), change.pop("count", "1"), change.pop("zone", "")
-    model = case.get("Node", like.partition("-new")[0])
-    if step.node or (not change and zone == model["metadata"]["labels"].get(ZONE, "")):
-        case.flags += ["--add-nodes", f"{count}={step.node or like}"]
-        return
-    resources = {key: change.pop(key) for key in model["status"]["allocatable"].keys() & change.keys()}
-    taints = [one for one in model["spec"].get("taints", ()) if not one["key"].startswith("node.kubernetes.io/")]
-    for name in (f"extra-{index}" for index in range(int(count))):
-        labels = model["metadata"]["labels"] | {HOST: name} | ({ZONE: zone} if zone else {}) | change
-        node = manifest("Node", name, {"taints": taints}, "v1", labels=labels)
-        case.applied.append(node | {"status": {"allocatable": model["status"]["allocatable"] | resources}})
-        for old in case.all("ResourceSlice"):
-            if old["spec"]["nodeName"] == model["metadata"]["name"]:
-                spec = old["spec"] | {"nodeName": name, "pool": old["spec"]["pool"] | {"name": name}}
-                case.applied.append(manifest("ResourceSlice", name, spec))
-        if old := case.find("CSIStorageCapacity", model["metadata"]["name"]):
-            case.applied.append(storage_capacity(name, old["capacity"]))
+    change = step.change
+    pairs = [f"allocatable.{name}={change[name]}" for name in ("cpu", "memory", "pods") if name in change]
+    pairs += [change["labels"]] if "labels" in change else []
+    pairs += [f"{ZONE}={change['zone']}"] if "zone" in change and "likeByZone" not in change else []
+    case.flags += ["--add-nodes", ",".join([f"{change.get('count', 1)}={step.node or change['like']}", *pairs])]
 
 
 def _remove_taint(case: Case, step: Step) -> None:

@@ -173,7 +173,12 @@ def _add_configuration(group: argparse._ArgumentGroup) -> None:
 
 def _add_changes(group: argparse._ArgumentGroup) -> None:
     for flag, metavar, text in (
-        ("--add-nodes", "N=NODE", "add N copies of NODE, with its DaemonSet and static pods"),
+        (
+            "--add-nodes",
+            "N=NODE",
+            "add N copies of NODE, with its DaemonSet and static pods; "
+            "append ,LABEL=VALUE or ,allocatable.cpu=8 to vary it",
+        ),
         ("--without-node", "NODE", "remove a node (name or glob); controllers recreate its pods"),
         ("--drain", "NODE", "cordon a node and evict its pods as kubectl drain --force does"),
         ("--cordon", "NODE", "mark a node unschedulable"),
@@ -234,7 +239,8 @@ def _add_output(group: argparse._ArgumentGroup) -> None:
         type=whole(least=0),
         default=None,
         metavar="N",
-        help="simulate at most N more times to verify suggestions (default: up to 600, fewer for a large input)",
+        help="verify suggestions in at most N further simulations "
+        "(default: hundreds for a small input, none for a huge one)",
     )
     group.add_argument(
         "--fail-on",

@@ -2,26 +2,48 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
+from scheduler.api.quantity import QuantityError, milli_value
+from scheduler.simulate.admission.validation import label_problems
 from scheduler.simulate.kinds.catalog import Catalog
 from scheduler.simulate.whatif.nodes import AddNodes, RemoveTaint
 from scheduler.simulate.whatif.scale import KINDS, Scale
 from scheduler.simulate.whatif.scale_described import ScaleDescribed
 from scheduler.simulate.world import ChangeError, near
 
+if TYPE_CHECKING:
+    from collections.abc import Iterator, Mapping
+
 _UNSCALABLE: Final = ("cronjob", "cronjobs", "daemonset", "daemonsets")
+_ALLOCATABLE: Final = "allocatable."
 _EFFECTS: Final = ("NoSchedule", "PreferNoSchedule", "NoExecute")
 
 
 def parse_add_nodes(text: str) -> AddNodes:
-    """Parse the N=NODE of `--add-nodes`. Raises ChangeError."""
-    count, separator, node = text.partition("=")
+    """Parse the N=NODE[,LABEL=VALUE][,allocatable.RESOURCE=AMOUNT] of `--add-nodes`. Raises ChangeError."""
+    copies, *pairs = text.split(",")
+    count, separator, node = copies.partition("=")
     if not separator or not count.isdecimal() or not node:
         raise ChangeError(
             f"--add-nodes {text}: write N=NODE with the number of copies and the node to copy, as in 3=node-1"
         )
-    return AddNodes(int(count), node)
+    if not all("=" in pair for pair in pairs):
+        raise ChangeError(f"--add-nodes {text}: write the differences as in 3=node-1,disk=ssd,allocatable.cpu=16")
+    labels = dict(pair.split("=", 1) for pair in pairs)
+    amounts = {key.removeprefix(_ALLOCATABLE): labels.pop(key) for key in list(labels) if key.startswith(_ALLOCATABLE)}
+    if problems := [*label_problems("labels", labels), *_amount_problems(amounts)]:
+        raise ChangeError(f"--add-nodes {text}: {problems[0]}")
+    return AddNodes(int(count), node, labels, amounts)
+
+
+def _amount_problems(amounts: Mapping[str, str]) -> Iterator[str]:
+    for name, amount in amounts.items():
+        try:
+            if not name or milli_value(amount) < 0:
+                yield f"{_ALLOCATABLE}{name} needs a resource's name and an amount that is not negative"
+        except QuantityError as exc:
+            yield f"{_ALLOCATABLE}{name}: {exc}"
 
 
 def parse_scale(text: str, catalog: Catalog | None = None) -> Scale | ScaleDescribed:

@@ -57,3 +57,15 @@ def test_parses_valid_changes(parse: Callable[[str], object], text: str, change:
 def test_rejects_invalid_changes(parse: Callable[[str], object], text: str, problem: str) -> None:
     with pytest.raises(ChangeError, match=problem):
         parse(text)
+
+
+def test_added_nodes_may_differ_in_labels_and_resources() -> None:
+    change = parse_add_nodes("2=n1,example.com/disk=ssd,allocatable.nvidia.com/gpu=8")
+    assert (change.count, change.like) == (2, "n1")
+    assert (change.labels, change.allocatable) == ({"example.com/disk": "ssd"}, {"nvidia.com/gpu": "8"})
+
+
+@pytest.mark.parametrize("difference", ["ssd", "disk=not valid", "=x", "allocatable.cpu=lots", "allocatable.cpu=-1"])
+def test_an_invalid_difference_of_added_nodes_is_refused(difference: str) -> None:
+    with pytest.raises(ChangeError, match="--add-nodes 1=n1,"):
+        parse_add_nodes(f"1=n1,{difference}")

@@ -30,6 +30,8 @@ _COST: Final = 60
 _VARIANT_COST: Final = 5
 _MAX_TEMPLATES: Final = 12
 _HASH_MULTIPLIER: Final = np.int64(6_364_136_223_846_793_005)
+_OWN_KEYS: Final = ("like", "count")
+"""The details that a label of the same name must not replace."""
 _INSTANCE_TYPE_LABELS: Final = ("node.kubernetes.io/instance-type", "beta.kubernetes.io/instance-type")
 
 
@@ -99,15 +101,17 @@ def _add_node(
     node = replace(node, status=replace(node.status, images=(), allocatable=allocatable))
     objects = collect(survey, FilterExplainer, lambda explainer: explainer.node_objects(survey, like, node))
     pool, node_zone = pool_of(like), labels.get(ZONE_LABEL, "")
-    details = {"like": old, **extra_labels, **larger}
+    details = {"like": old, **{key: value for key, value in extra_labels.items() if key not in _OWN_KEYS}, **larger}
+    if extra_labels:
+        details["labels"] = ",".join(f"{key}={value}" for key, value in sorted(extra_labels.items()))
     if pool:
-        details["pool"] = pool
+        details.setdefault("pool", pool)
     if node_zone:
         details["zone"] = node_zone
     kind = f"{pool} (such as {old})" if pool and not extra_labels and not larger else old
     where = f" but in {zone_text(zone)}" if zone else f" in {zone_text(node_zone)}" if node_zone and pool else ""
     if extra_labels:
-        where += f" but labelled {','.join(f'{key}={value}' for key, value in sorted(extra_labels.items()))}"
+        where += f" but labelled {details['labels']}"
 
     if larger:
         amounts = [f"{amount} {resource_word(resource)}" for resource, amount in larger.items()]
