@@ -94,7 +94,8 @@ class Evaluator:
             note = f"no suggestions are computed for a pod with more than {MAX_CONSTRAINTS} constraints"
             return replace(evaluation, decision=evaluation.decision.noting(note))
         yield
-        reasons = yield from why_not(self._scheduler.state, profile or self.profile_for(pod), pod)
+        state, pending = self._scheduler.state, self._scheduler.unscheduled
+        reasons = yield from why_not(state, profile or self.profile_for(pod), pod, pending=pending)
         return replace(evaluation, why_not=reasons)
 
     def explain(self, pod: PodInfo, profile: Profile | None = None) -> Evaluation:

@@ -15,7 +15,7 @@ from scheduler.explain.groups import gang_explainers
 from scheduler.explain.views import WhyNot
 from scheduler.explain.whynot import explain
 from scheduler.framework.explain.removal import application_of
-from scheduler.simulate.advice.confirmation import NOT_SIMULATED, Confirmation
+from scheduler.simulate.advice.confirmation import Confirmation
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterable
@@ -65,12 +65,9 @@ def with_reasons(
         classes.setdefault(_equivalence_key(scheduler, pod), []).append(pod)
 
     def explained(pod: PodInfo, alike: list[PodInfo]) -> _Explained:
-        profile = scheduler.profiles[pod.scheduler_name]
-        if reruns is None or cluster is None:
-            return _Explained(pod, explain(scheduler.state, profile, pod))
-        confirmation = Confirmation(reruns, cluster, scheduler.state, pod, alike)
-        answer = explain(scheduler.state, profile, pod, confirm=confirmation)
-        return _Explained(pod, answer and confirmation.annotated(answer), confirmation)
+        state, profile = scheduler.state, scheduler.profiles[pod.scheduler_name]
+        confirm = None if reruns is None or cluster is None else Confirmation(reruns, cluster, state, pod, alike)
+        return _Explained(pod, explain(state, profile, pod, confirm=confirm, pending=scheduler.unscheduled), confirm)
 
     # Every class gets an explanation before any gets a second one, since the reruns are limited.
     firsts = [(pods, explained(pods[0], pods)) for pods in islice(classes.values(), limit)]
@@ -89,9 +86,8 @@ def _adapted(explained: _Explained, pod: PodInfo) -> WhyNot | None:
     answer, name = explained.answer, explained.pod.name
     if answer is None:
         return None
-    if not explained.holds_for(pod):
-        helps = tuple(replace(one, simulated=False) for one in answer.helps)
-        answer = replace(answer, helps=helps, not_tried=tuple(dict.fromkeys((*answer.not_tried, NOT_SIMULATED))))
+    if explained.confirmation is not None:
+        answer = explained.confirmation.annotated(answer, pod)
     for entry, old in explained.pod.claim_names.items():
         if old and (new := pod.claim_names.get(entry)) and new != old and _NAME.fullmatch(old + new):
             answer = msgspec.json.decode(msgspec.json.encode(answer).replace(old.encode(), new.encode()), type=WhyNot)

@@ -66,9 +66,9 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     pods: list[str] = []
     explain = pending.explain
 
-    def counted(state, profile, pod):
+    def counted(state, profile, pod, **options):
         pods.append(pod.name)
-        return explain(state, profile, pod)
+        return explain(state, profile, pod, **options)
 
     monkeypatch.setattr(pending, "explain", counted)
     return pods

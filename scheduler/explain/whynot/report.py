@@ -8,9 +8,10 @@ import numpy as np
 from msgspec.structs import replace
 
 from scheduler.explain.steps import in_one_go
-from scheduler.explain.views import Rejected, WhyNot
+from scheduler.explain.views import Help, Rejected, WhyNot
 from scheduler.explain.whynot.nearest import nearest_miss
 from scheduler.explain.whynot.reasons import groups_of, sentence, views
+from scheduler.explain.whynot.rivals import rivals_of, takers
 from scheduler.explain.whynot.search import Found, search
 from scheduler.explain.whynot.verifier import Verifier
 from scheduler.explain.whynot.words import words_of
@@ -24,7 +25,7 @@ from scheduler.framework.per_node import NodeFilterPlugin
 from scheduler.framework.runtime.filtering import competing_nominations, filter_row
 
 if TYPE_CHECKING:
-    from collections.abc import Generator, Iterable
+    from collections.abc import Generator, Iterable, Sequence
 
     from scheduler.api.objects import Pod
     from scheduler.cache.pods import PodInfo
@@ -45,9 +46,10 @@ def explain(
     *,
     shown: int = _MAX_SUGGESTIONS,
     confirm: Confirm | None = None,
+    pending: Iterable[PodInfo] = (),
 ) -> WhyNot | None:
     """Run `why_not` to completion. Return None if the pod fits a node and nothing holds it back."""
-    return in_one_go(why_not(state, profile, pod, shown=shown, confirm=confirm))
+    return in_one_go(why_not(state, profile, pod, shown=shown, confirm=confirm, pending=pending))
 
 
 def why_not(
@@ -57,11 +59,12 @@ def why_not(
     *,
     shown: int = _MAX_SUGGESTIONS,
     confirm: Confirm | None = None,
+    pending: Iterable[PodInfo] = (),
 ) -> Generator[None, None, WhyNot | None]:
     """Compute the explanation in steps, between which the state may change, with at most `shown` suggestions.
 
     A gated pod is evaluated without its gates, and every suggestion includes removing them.
-    See `Verifier` for `confirm`.
+    See `Verifier` for `confirm`. A suggestion names the pods in `pending` that would take its room first.
     """
     verifier = Verifier(state, profile, pod, confirm)
     survey = verifier.survey()
@@ -89,6 +92,7 @@ def why_not(
     if pod.gates:
         summary = f"{_waiting(pod)} {summary}"
         found = [Found(both(ungated(pod), one.change), one.nodes, one.opens) for one in found]
+    helps = yield from _with_takers(verifier, found, pending)
     return WhyNot(
         sentence=summary,
         unmatched=tuple(unmatched),
@@ -97,10 +101,26 @@ def why_not(
         spread=tuple(one for one in constraints if isinstance(one, SpreadArithmetic)),
         affinity=tuple(one for one in constraints if isinstance(one, AffinityArithmetic)),
         facts=facts,
-        helps=tuple(one.help() for one in found),
+        helps=helps,
         tried=verifier.tried,
         not_tried=(*_not_tried(verifier.profile), *verifier.errors.values()),
     )
+
+
+def _with_takers(
+    verifier: Verifier, found: Sequence[Found], pending: Iterable[PodInfo]
+) -> Generator[None, None, tuple[Help, ...]]:
+    """Return the suggestions' views. Those that no simulation has confirmed name the pods that may take their room."""
+    helps = [one.help() for one in found]
+    unconfirmed = [index for index, one in enumerate(helps) if not one.simulated]
+    rivals = rivals_of(verifier.pod, pending) if unconfirmed else ()
+    for index in unconfirmed if rivals else ():
+        yield
+        with isolated(verifier.errors, *found[index].change.sources):
+            if keys := [pod.key for pod in takers(verifier, found[index].change, rivals)]:
+                condition = f"unless {listed(keys)} take{'s' if len(keys) == 1 else ''} the room first"
+                helps[index] = replace(helps[index], sentence=f"{helps[index].sentence}, {condition}")
+    return tuple(helps)
 
 
 def _explain_permit_wait(survey: Survey) -> WhyNot | None:

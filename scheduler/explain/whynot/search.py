@@ -37,7 +37,7 @@ _MAX_FOLLOW_UPS: Final = 20
 _MAX_PER_KIND: Final = 2
 _LISTED_ONCE: Final = frozenset(("raisePriority", "createClaim"))
 """The kinds for which only the cheapest suggestion is listed."""
-_MAX_REFUTED: Final = 3
+_MAX_REFUTED: Final = 2
 """An option is given up once so many of its alternatives pass the filters, but are not confirmed."""
 _MAX_NODE_NAMES: Final = 10
 

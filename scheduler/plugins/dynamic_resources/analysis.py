@@ -30,6 +30,7 @@ if TYPE_CHECKING:
 
 _MAX_SEARCHES: Final = 256
 _SECONDS: Final = 1.0
+_EXTRA_SECONDS: Final = 0.5
 _MEMO: Final = f"{NAME}/shortages"
 MISMATCHES: Final = frozenset({Cause.CLASS_SELECTOR, Cause.OTHER_NODE})
 """The causes that make a device irrelevant to a request, rather than unavailable."""
@@ -117,7 +118,7 @@ def _shortage(evaluation: Evaluation, rows: list[int], budget: Budget) -> list[S
 
 def extra_budget(survey: Survey) -> Budget:
     """Return the time limit that all further analysis of a survey's shortages shares."""
-    budget: Budget = survey.cycle.data.setdefault(f"{NAME}/budget", Budget(_SECONDS))
+    budget: Budget = survey.cycle.data.setdefault(f"{NAME}/budget", Budget(_EXTRA_SECONDS))
     return budget
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from functools import reduce
+from functools import partial, reduce
 from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
@@ -15,7 +15,7 @@ from scheduler.explain.whynot.suggestions.nodes import several
 from scheduler.explain.whynot.verifier import predicted
 from scheduler.framework.explain.removal import REMOVALS, Application, is_sibling
 from scheduler.framework.explain.suggestion import both
-from scheduler.framework.explain.wording import listed, nothing
+from scheduler.framework.explain.wording import count, listed, nothing
 from scheduler.simulate.advice.edits import NotInInputError, edits_of, source_of
 from scheduler.simulate.advice.reruns import LimitError, smallest
 from scheduler.simulate.controllers.ownership import Ownership
@@ -30,14 +30,14 @@ if TYPE_CHECKING:
     from scheduler.cache.pods import PodInfo
     from scheduler.cache.state import ClusterState
     from scheduler.client.memory import MemoryCluster
-    from scheduler.explain.views import WhyNot
+    from scheduler.explain.views import Help, WhyNot
     from scheduler.framework.explain.suggestion import Suggestion
     from scheduler.simulate.advice.reruns import Outcome, Reruns
     from scheduler.simulate.workloads import Workload
 
 _MAX_NEW_NODES: Final = 1000
 _MAX_REFUTATIONS: Final = 2
-NOT_SIMULATED: Final = "suggestions that were not simulated only pass the filters: other pods may take the room"
+_NOT_SIMULATED: Final = "suggestions that were not simulated only pass the filters: other pods may take the room"
 
 
 class Confirmation:
@@ -53,53 +53,72 @@ class Confirmation:
         self._pod, self._alike = pod, alike
         workload = self._workload_of(pod)
         self._title = "" if workload is None else workload.title
-        self._confirming: list[Outcome] = []
-        self._refutations: list[str] = []
+        self._confirmed: list[tuple[Suggestion, Outcome]] = []
+        self._refutations: dict[str, str] = {}
         self._at_limit = False
 
     def __call__(self, change: Suggestion, nodes: list[str]) -> Suggestion | None:
-        """Return the smallest form of a change that places the pod in a rerun, or None if none does."""
-        try:
-            return self._confirmed(change, nodes)
-        except (LimitError, NotInInputError) as exc:
-            self._at_limit |= isinstance(exc, LimitError)
-            return predicted(change, self._pod)
+        """Return the smallest form of a change that places the pod in a rerun, or None if none does.
 
-    def holds_for(self, pod: PodInfo) -> bool:
-        """Return whether every confirmed change also places an equivalent pod."""
-        return all(outcome.places(pod.key, self._title) for outcome in self._confirming)
-
-    def annotated(self, answer: WhyNot) -> WhyNot:
-        """Return the explanation with the changes that reruns refuted, and a note on those that were not rerun."""
-        notes = []
-        if not all(one.simulated for one in answer.helps):
-            limit = f"; --max-reruns is {self._reruns.limit}" if self._at_limit else ""
-            notes.append(NOT_SIMULATED + limit)
-        facts = (*answer.facts, *list(dict.fromkeys(self._refutations))[:_MAX_REFUTATIONS])
-        return replace(answer, facts=facts, not_tried=(*answer.not_tried, *notes))
-
-    def _confirmed(self, change: Suggestion, nodes: list[str]) -> Suggestion | None:
+        A change that cannot be rerun at all is returned as the running scheduler would state it.
+        """
         if not all(map(self._has_subject, change.singles)):
             return None
-
-        def places(size: int, pods: Sequence[PodInfo] = (self._pod,)) -> bool:
-            outcome = self._outcome(self._sized(change, size), nodes)
-            return outcome is not None and all(outcome.places(pod.key, self._title) for pod in pods)
-
-        largest = max(map(self._largest, change.singles))
-        size = None
-        if change.kind == "addNode" and not places(1):
-            size = smallest(largest, lambda size: places(size, self._alike))
-        size = size or smallest(largest, places)
-        stated = self._sized(change, size or 1)
-        outcome = self._outcome(stated, nodes)
+        outcomes: dict[int, Outcome | None] = {}
+        try:
+            size = self._smallest_size(change, nodes, outcomes)
+        except (LimitError, NotInInputError) as exc:
+            self._at_limit |= isinstance(exc, LimitError)
+            if not any(outcomes.values()):
+                return predicted(change, self._pod)
+            size = min((size for size, one in outcomes.items() if self._places(one, [self._pod])), default=None)
+        stated, outcome = self._sized(change, size or 1), outcomes[size or 1]
         if outcome is None or stated is None or (change.evicts and self._evicts_siblings(outcome)):
             return None
         if size is None:
             self._note_takers(stated, nodes, outcome)
             return None
-        self._confirming.append(outcome)
+        self._confirmed.append((stated, outcome))
         return replace(stated, simulated=True)
+
+    def holds_for(self, pod: PodInfo) -> bool:
+        """Return whether every confirmed change also places an equivalent pod."""
+        return all(self._places(outcome, [pod]) for _, outcome in self._confirmed)
+
+    def annotated(self, answer: WhyNot, pod: PodInfo) -> WhyNot:
+        """Return the explanation for the pod or an equivalent one, with what the reruns have shown and left open."""
+        failing = [change for change, outcome in self._confirmed if not self._places(outcome, [pod])]
+        # An edit of a pod without a workload was rerun for that pod only.
+        untried = {change.kind for change in failing if change.pod is not None and not self._title}
+        refuted = {change.kind for change in failing} - untried
+        helps = [
+            replace(one, simulated=False) if _kind(one) in untried else one
+            for one in answer.helps
+            if _kind(one) not in refuted
+        ]
+        notes = [] if all(one.simulated for one in helps) else [_NOT_SIMULATED]
+        if self._at_limit:
+            notes.append(f"the limit of {count(self._reruns.limit, 'rerun')} was reached; raise it with --max-reruns")
+        if refuted:
+            notes.append("some changes that place an equivalent pod were not enlarged for this one")
+        offered = {one.kind for one in helps}
+        facts = [text for kind, text in self._refutations.items() if kind not in offered][:_MAX_REFUTATIONS]
+        return replace(answer, helps=tuple(helps), facts=(*answer.facts, *facts), not_tried=(*answer.not_tried, *notes))
+
+    def _smallest_size(self, change: Suggestion, nodes: list[str], outcomes: dict[int, Outcome | None]) -> int | None:
+        """Return the smallest size of a change that is enough, and add the reruns to `outcomes` by size."""
+
+        def is_enough(size: int, pods: Sequence[PodInfo] = (self._pod,)) -> bool:
+            outcomes[size] = self._outcome(self._sized(change, size), nodes)
+            return self._places(outcomes[size], pods)
+
+        largest = max(map(self._largest, change.singles))
+        if change.kind == "addNode" and not is_enough(1):
+            return smallest(largest, partial(is_enough, pods=self._alike)) or smallest(largest, is_enough)
+        return smallest(largest, is_enough)
+
+    def _places(self, outcome: Outcome | None, pods: Sequence[PodInfo]) -> bool:
+        return outcome is not None and all(outcome.places(pod.key, self._title) for pod in pods)
 
     def _outcome(self, change: Suggestion | None, nodes: list[str]) -> Outcome | None:
         if change is None:
@@ -113,9 +132,7 @@ class Confirmation:
     def _largest(self, change: Suggestion) -> int:
         """Return the number of sizes that a single change comes in."""
         if change.kind == "addNode":
-            rolling = sum(workload.replicas for workload in self._reruns.world.rollouts.values())
-            pending = sum(not pod.spec.node_name for pod in self._reruns.world.pods.values())
-            return min(max(pending + rolling, len(self._alike)), _MAX_NEW_NODES)
+            return min(max(self._reruns.demand, len(self._alike)), _MAX_NEW_NODES)
         if change.kind == rollouts.MAX_UNAVAILABLE:
             return most_unavailable(self._rolling())
         return 2 if change.kind in REMOVALS else 1
@@ -166,8 +183,10 @@ class Confirmation:
             pod = self._cluster.get(PODS, *key.split("/"))
             return pod is None or pod.spec.node_name != node or any(key == gone.key for gone in change.gone)
 
-        if takers := [key for key, node in outcome.nodes.items() if node in nodes and is_new(key, node)]:
-            self._refutations.append(f"{change.sentence(nodes)}, but the room would go to {listed(takers)}")
+        rooms = {*nodes, *(node for node in outcome.nodes.values() if node and node not in self._state.nodes)}
+        if takers := [key for key, node in outcome.nodes.items() if node in rooms and is_new(key, node)]:
+            text = f"Not enough: {change.sentence(nodes)}, but the room would go to {listed(takers)}"
+            self._refutations.setdefault(change.kind, text)
 
     def _evicts_siblings(self, outcome: Outcome) -> bool:
         return any(pod.key in outcome.victims and is_sibling(self._pod, pod) for pod in self._state.pods)
@@ -200,6 +219,11 @@ class Confirmation:
         found: Pod | None = self._cluster.get(PODS, pod.namespace, pod.name)
         assert found is not None
         return found
+
+
+def _kind(suggestion: Help) -> str:
+    """Return the kind under which a suggestion was confirmed. The removal of gates is added afterwards."""
+    return suggestion.kind.removeprefix("removeGates+")
 
 
 def most_unavailable(workload: Workload) -> int:

@@ -24,10 +24,10 @@ if TYPE_CHECKING:
     from scheduler.simulate.findings import Finding
     from scheduler.simulate.world import World
 
-_WORK_BUDGET: Final = 60_000
+_WORK_BUDGET: Final = 120_000
 """The default limit on reruns times their size, in objects. It stands for a few seconds of CPU."""
 _FIXED_WORK: Final = 100
-_WORK_PER_PENDING_POD: Final = 4
+_WORK_PER_PENDING_POD: Final = 20
 
 
 class Runnable(Protocol):
@@ -104,9 +104,13 @@ class Reruns:
         """The most reruns."""
         if self._limit is not None:
             return self._limit
+        return _WORK_BUDGET // (_FIXED_WORK + len(self.world.objects()) + _WORK_PER_PENDING_POD * self.demand)
+
+    @cached_property
+    def demand(self) -> int:
+        """The number of pods that are pending at the start, or that rollouts create."""
         pending = sum(not pod.spec.node_name for pod in self.world.pods.values())
-        pending += sum(workload.replicas for workload in self.world.rollouts.values())
-        return _WORK_BUDGET // (_FIXED_WORK + len(self.world.objects()) + _WORK_PER_PENDING_POD * pending)
+        return pending + sum(workload.replicas for workload in self.world.rollouts.values())
 
     def outcome(self, key: Hashable, edits: Edits) -> Outcome | None:
         """Return the outcome with the edits that `key` identifies, or None if they are invalid. Raises LimitError."""

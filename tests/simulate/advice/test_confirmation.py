@@ -2,10 +2,16 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from scheduler import sdk
+from scheduler.simulate import pending
 from tests.advice.case import Case, Json
 from tests.advice.pods import HOST, ZONE, add_running, plain_spec, priority_class, running_pod, workload
 from tests.simulate.devices.gpus import device_class, gpu_node, manifest, pod, pod_spec, template
+
+if TYPE_CHECKING:
+    import pytest
 
 
 def node(name: str, cpu: int = 2, zone: str = "", **spec: object) -> Json:
@@ -31,7 +37,7 @@ def test_a_pending_pod_that_is_ahead_takes_the_uncordoned_node() -> None:
     assert sentences(answers["first"]) == ["uncordoning n1", "one more node like n1"]
     assert "uncordoning n1" not in sentences(answers["second"])
     assert "2 more nodes like n1" in sentences(answers["second"])
-    assert "uncordoning n1, but the room would go to default/first" in answers["second"]["facts"]
+    assert "Not enough: uncordoning n1, but the room would go to default/first" in answers["second"]["facts"]
 
 
 def test_enough_nodes_are_suggested_for_all_replicas_in_each_zone() -> None:
@@ -86,8 +92,26 @@ def test_suggestions_beyond_the_limit_are_marked() -> None:
     answer = why_not(case, "--max-reruns=1")["p"]
     assert [one.get("simulated", False) for one in answer["helps"]] == [True, False, False, False]
     assert answer["notTried"] == [
-        "suggestions that were not simulated only pass the filters: other pods may take the room; --max-reruns is 1"
+        "suggestions that were not simulated only pass the filters: other pods may take the room",
+        "the limit of 1 rerun was reached; raise it with --max-reruns",
     ]
+
+
+def test_a_change_that_a_rerun_refuted_is_not_offered_when_the_limit_ends_its_search() -> None:
+    case = Case([node("n1", cpu=1, unschedulable=True)], [workload("Deployment", "web", plain_spec(1000), 3)])
+    answer = why_not(case, "--max-reruns=2")["web-new-3"]
+    assert sentences(answer) == []
+    assert any(fact.startswith("Not enough: one more node like n1, but") for fact in answer["facts"])
+
+
+def test_pods_beyond_the_repeated_explanations_get_no_refuted_change(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(pending, "_MAX_REPEATED", 0)
+    case = Case([node("n1"), running_pod("old", plain_spec(1000), "n1")], [bare("a", 2000), bare("b", 2000)])
+    answer = why_not(case)["b"]
+    assert {one["kind"]: one.get("simulated") for one in answer["helps"]} == {
+        "lowerRequests": None,
+        "raisePriority": None,
+    }
 
 
 def test_the_sdk_verifies_suggestions_too() -> None:
