@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from scheduler.devices.capacity import nanos
-from scheduler.devices.pools import consumption
 from scheduler.devices.requests import Cause, Rejection, check_capacity
 from scheduler.devices.usage import free_counters, total_consumed
 
@@ -65,9 +64,10 @@ class Picks:
     def check_counters(self, candidate: Candidate) -> Rejection | None:
         """Check the pool's counters. As in kube-scheduler, any counter that is already overdrawn rejects the device."""
         if needed := self._counters_needed(candidate):
-            for (counter_set, name), free in self._free_in(candidate.view).items():
-                if free < needed.get((counter_set, name), 0):
-                    return Rejection(Cause.COUNTER, f"{counter_set}/{name}")
+            free = self._free_in(candidate.view)
+            for counter in free if min(free.values()) < 0 else needed:
+                if free[counter] < needed.get(counter, 0):
+                    return Rejection(Cause.COUNTER, "/".join(counter))
         return None
 
     def check_constraints(self, candidate: Candidate) -> Rejection | None:
@@ -103,7 +103,7 @@ class Picks:
             uses = self._usage.of(entry.pool).get(entry.device.name, ())
             if self._by_device.get(entry) or any(use.consumed is not None for use in uses):
                 return {}
-        return consumption(entry.device)
+        return candidate.view.layout.consumption[candidate.view.indices[entry.device.name]]
 
     def _free_in(self, view: PoolView) -> Counters:
         if view.id not in self._free:

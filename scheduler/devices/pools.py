@@ -68,7 +68,8 @@ class Layout(msgspec.Struct, frozen=True, eq=False, weakref=True):
     """A pool's devices without their names and attribute values. The pools of equal hardware share one layout.
 
     `attributes` has the names of all attributes. `shared` is the mask of the devices that allow multiple allocations.
-    `selects_nodes` is true if some device has its own node fields.
+    `selects_nodes` is true if some device has its own node fields. `consumption` has what each device takes from the
+    `counters`, in their order.
     """
 
     digest: bytes = b""
@@ -76,6 +77,7 @@ class Layout(msgspec.Struct, frozen=True, eq=False, weakref=True):
     shared: int = 0
     selects_nodes: bool = False
     counters: Counters = {}
+    consumption: tuple[Counters, ...] = ()
     ledger: Ledger = ledger_of({}, (), ())
 
 
@@ -261,6 +263,10 @@ def _layout(
             raise _InvalidPoolError(f"counter {name} not found in counter set {counter_set}")
         attributes = tuple(sorted({name for each in devices for name in each.device.attributes}))
         shared = mask_of(each.device.allow_multiple_allocations for each in devices)
-        ledger = ledger_of(counters, needs[: len(devices)], needs[len(devices) :])
-        layout = _layouts[digest] = Layout(digest, attributes, shared, selects_nodes, counters, ledger)
+        order = {counter: index for index, counter in enumerate(counters)}
+        taken = tuple(
+            {each: need[each] for each in sorted(need, key=order.__getitem__)} for need in needs[: len(devices)]
+        )
+        ledger = ledger_of(counters, taken, needs[len(devices) :])
+        layout = _layouts[digest] = Layout(digest, attributes, shared, selects_nodes, counters, taken, ledger)
     return layout

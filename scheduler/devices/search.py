@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
 from scheduler.devices.pools import INVALID
@@ -19,7 +20,7 @@ if TYPE_CHECKING:
 
 __all__ = ["MAX_RESULTS", "Search"]
 
-_EXPLAINED_STEPS: Final = 2048
+_EXPLAINED_STEPS: Final = 256
 
 
 class Search(Walk):
@@ -59,7 +60,8 @@ class Search(Walk):
         earlier = self._candidates(picks)
         for candidate in earlier:
             self.picks.push(candidate)
-        self.walk(*plan.steps[served].options[0].position[:2], steps=_EXPLAINED_STEPS)
+        with suppress(AllocationError):  # It has too many devices, which only made the earlier requests backtrack.
+            self.walk(*plan.steps[served].options[0].position[:2], steps=_EXPLAINED_STEPS)
         for candidate in reversed(earlier):
             self.picks.pop(candidate)
 

@@ -76,6 +76,22 @@ def test_the_comparison_notices_an_unsound_shortcut(monkeypatch, target, fault):
     assert any(map(differs, range(CASES)))
 
 
+def test_an_explanation_that_is_cut_short_blames_the_same_request_as_the_plain_search(monkeypatch):
+    monkeypatch.setattr("scheduler.devices.walk._STEPS_PER_TICK", 1)
+    monkeypatch.setattr("scheduler.devices.search._EXPLAINED_STEPS", 1)
+    blamed = set()
+    for seed in range(CASES // 2):
+        objects, claim_sets = generate(random.Random(seed))
+        cluster = cluster_with(*objects, nodes=NODES)
+        for claims in claim_sets:
+            arguments = devices_of(cluster), claims, cluster.nodes.node(0), lambda: None
+            plain, fast = Walk(*arguments), Search(*arguments, explain=True)
+            if result(plain, lambda walk=plain: walk.prepare() or walk.walk(steps=20_000)) is False:
+                assert (fast.run(), fast.furthest) == (False, plain.furthest), seed
+                blamed.add(plain.furthest)
+    assert len(blamed) > 4
+
+
 def tries(objects, *claims):
     """Return how many devices a search tries before it fails."""
     cluster = cluster_with(*objects)
