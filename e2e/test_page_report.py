@@ -170,3 +170,16 @@ async def test_a_lost_pod_counts_once_and_its_page_says_why(browser, tmp_path):
         await page.until("document.querySelector('.message')")
         assert await texts(page, ".title .badge") == ["✕ Lost"]
         assert "nothing recreates it" in await page.text(".message")
+
+
+async def test_the_values_of_a_misspelt_label_come_before_the_suggestions(browser, tmp_path):
+    typo = deployment("web", 1)
+    typo["spec"]["template"]["spec"]["nodeSelector"] = {"kubernetes.io/hostname": "N1"}
+    async with shown(browser, await asyncio.to_thread(simulate, tmp_path, [typo], "--max-reruns=1")) as page:
+        await page.evaluate("location.hash = '#/pod/default/web-new-1'")
+        await page.click("text=Why, and what would help?")
+        await page.until("document.querySelector('.helps')")
+        assert await texts(page, ".fresh .sentence + p") == [
+            "No node has the label kubernetes.io/hostname=N1; its values are n1 (1 node) and n2 (1 node)"
+        ]
+        assert ["(not simulated)" in text for text in await texts(page, ".helps li")] == [False, True]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import shlex
 import subprocess
 import sys
 from typing import TYPE_CHECKING, Any
@@ -57,5 +58,41 @@ def test_berth_says_of_the_file_what_kube_scheduler_and_berth_say_of_the_cluster
     wait_until(f"kube-scheduler to say: {simulated['message']}", told)
     kubeconfig = str(with_kube_scheduler.kubeconfig())
     explained = answer("explain", "pod", name, "--from-cluster", KUBECONFIG=kubeconfig)
+    for suggestion in simulated["whyNot"]["helps"]:
+        assert suggestion.pop("simulated")
     for part in ("sentence", "rejected", "nearest", "spread", "affinity", "facts", "helps"):
         assert explained["evaluation"]["whyNot"].get(part) == simulated["whyNot"].get(part)
+
+
+@pytest.mark.parametrize("kind", ["maxUnavailable", "recreate"])
+def test_the_advice_for_a_stuck_rollout_completes_it(with_kube_scheduler: ControlPlane, kind: str) -> None:
+    cluster, name = with_kube_scheduler, kind.lower()
+    nodes, kubeconfig = cluster.add_nodes(2), str(cluster.kubeconfig())
+    spec = {"containers": [{"name": "c", "image": "app:1", "ports": [{"containerPort": 80, "hostPort": 80}]}]}
+    template = {"metadata": {"labels": {"app": name}}, "spec": spec}
+    deployment = {
+        "apiVersion": "apps/v1",
+        "kind": "Deployment",
+        "metadata": {"name": name, "namespace": "default"},
+        "spec": {"replicas": 2, "selector": {"matchLabels": {"app": name}}, "template": template},
+    }
+    completes = ("rollout", "status", f"deployment/{name}", "--timeout=60s")
+
+    def pods(**selectors: str) -> list[str]:
+        found = cluster.api.list("/api/v1/namespaces/default/pods", labelSelector=f"app={name}", **selectors)
+        return [one["metadata"]["name"] for one in found]
+
+    cluster.api.apply(deployment)
+    cluster.kubectl(*completes)
+    cluster.kubectl("set", "image", f"deployment/{name}", "c=app:2")
+    (surge,) = wait_until("the surge pod", lambda: pods(fieldSelector="spec.nodeName="))
+    live = answer("explain", "pod", surge, "--from-cluster", KUBECONFIG=kubeconfig)["evaluation"]["whyNot"]["helps"]
+    assert [one["kind"] for one in live] == ["maxUnavailable", "dropHostPort", "recreate", "addNode"]
+    assert live[0]["change"] == {"workload": f"Deployment default/{name}", "by": "1"}
+    (decision,) = answer("simulate", "--from-cluster", KUBECONFIG=kubeconfig)["decisions"]
+    (command,) = next(one["commands"] for one in decision["whyNot"]["helps"] if one["kind"] == kind)
+    cluster.kubectl(*shlex.split(command)[1:])
+    cluster.kubectl(*completes)
+    cluster.kubectl("delete", f"deployment/{name}")
+    wait_until("its pods to end", lambda: not pods())
+    cluster.kubectl("delete", "node", *nodes)

@@ -50,10 +50,12 @@ def is_of_node(pod: PodInfo) -> bool:
 
 
 def is_sibling(pod: PodInfo, other: PodInfo) -> bool:
-    """Return whether two pods belong to the same application, in any revisions."""
-    return (
-        pod.namespace == other.namespace and (own := application_of(pod)) is not None and own == application_of(other)
-    )
+    """Return whether two pods belong to the same application: in any revisions, or as a pod and its controller."""
+    if pod.namespace != other.namespace:
+        return False
+    own, others = application_of(pod), application_of(other)
+    controls = own == ("Pod", other.namespace, other.name) or others == ("Pod", pod.namespace, pod.name)
+    return controls or (own is not None and own == others)
 
 
 def can_remove(other: PodInfo, pending: PodInfo) -> bool:

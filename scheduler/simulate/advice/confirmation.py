@@ -76,7 +76,7 @@ class Confirmation:
         if outcome is None or stated is None or (change.evicts and self._evicts_siblings(outcome)):
             return None
         if size is None:
-            self._note_takers(stated, nodes, outcome)
+            self._note_refutation(stated, nodes, outcome)
             return None
         self._confirmed.append((stated, outcome))
         return replace(stated, simulated=True)
@@ -178,15 +178,20 @@ class Confirmation:
             words = f"removing {listed([pod.key for pod in given])} and {words}"
         return replace(change, kind="scaleDown", details=details, cost=cost, what=lambda _: words, effect=nothing)
 
-    def _note_takers(self, change: Suggestion, nodes: list[str], outcome: Outcome) -> None:
+    def _note_refutation(self, change: Suggestion, nodes: list[str], outcome: Outcome) -> None:
         def is_new(key: str, node: str | None) -> bool:
             pod = self._cluster.get(PODS, *key.split("/"))
             return pod is None or pod.spec.node_name != node or any(key == gone.key for gone in change.gone)
 
         rooms = {*nodes, *(node for node in outcome.nodes.values() if node and node not in self._state.nodes)}
-        if takers := [key for key, node in outcome.nodes.items() if node in rooms and is_new(key, node)]:
-            text = f"Not enough: {change.sentence(nodes)}, but the room would go to {listed(takers)}"
-            self._refutations.setdefault(change.kind, text)
+        takers = [key for key, node in outcome.nodes.items() if node in rooms and is_new(key, node)]
+        if self._title in outcome.stuck:
+            reason = "the rollout would not complete"
+        elif takers:
+            reason = f"the room would go to {listed(takers)}"
+        else:
+            reason = "another simulation with this change does not start it"
+        self._refutations.setdefault(change.kind, f"Not enough: {change.sentence(nodes)}, but {reason}")
 
     def _evicts_siblings(self, outcome: Outcome) -> bool:
         return any(pod.key in outcome.victims and is_sibling(self._pod, pod) for pod in self._state.pods)
@@ -201,10 +206,8 @@ class Confirmation:
     def _has_subject(self, change: Suggestion) -> bool:
         """Return False for a pod of an old revision, and for a node or pod that only the simulation has created."""
         if change.pod is not None and (workload := self._workload_of(self._pod)) is not None:
-            world = self._reruns.world
-            return workload.key not in world.rollouts or controller_for(world, workload).is_current(
-                self._object(self._pod)
-            )
+            world, pod = self._reruns.world, self._object(self._pod)
+            return workload.key not in world.rollouts or controller_for(world, workload).is_current(pod)
         if change.kind == "labelNode":
             return all(("", name) in self._reruns.given.nodes for name in change.nodes)
         return change.kind != "movePods" or all(map(self._is_given, change.gone))

@@ -45,6 +45,7 @@ def test_no_strategy_is_advised_if_the_new_pods_never_fit() -> None:
     case = rollout("Deployment", ["n1", "n1", "n2"], 1000, 1500)
     (answer,) = why_not(case).values()
     assert not {"maxUnavailable", "recreate"} & {one["kind"] for one in answer["helps"]}
+    assert answer["facts"][-1].endswith("but the rollout would not complete")
     assert notes(case) == []
 
 

@@ -38,6 +38,11 @@ def test_neither_anti_affinity_nor_priority_removes_an_own_pod() -> None:
         assert ("maxUnavailable" in found) == (revision == "r2")
 
 
+def test_an_executor_is_not_told_to_remove_its_driver() -> None:
+    cluster = Cluster(NODES, [pod("driver").uid("driver").on("a").cpu("2")])
+    assert list(helps(cluster, pod("executor").cpu("1").owned_by("Pod", "driver", "v1"))) == ["addNode"]
+
+
 def test_no_priority_is_advised_where_it_could_preempt_an_own_pod() -> None:
     other, waiting = pod("other").uid("other").on("a").cpu("1"), replica(pod("p").cpu("1"), "r1")
     assert "raisePriority" not in helps(Cluster(NODES, [old("x").cpu("1"), other]), waiting)
