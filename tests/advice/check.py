@@ -70,6 +70,8 @@ def problems_of(suite: Suite, case: Case, tally: Tally, flags: Sequence[str] = (
             tally.advised[suite.name] = 1
             tally.counts.update({"suggestions": 1, "suggestions marked as simulated": one.get("simulated", False)})
             tally.kinds.update(one["kind"].split("+"))
+            if _is_unsafe(case, advice, one):
+                yield f"{advice.name} gets unsafe advice: {one['sentence']}"
             if unknown := set(one["kind"].split("+")) - suite.appliers.keys():
                 yield f"there is no applier for {', '.join(sorted(unknown))}: {one['sentence']}"
                 continue
@@ -80,6 +82,19 @@ def problems_of(suite: Suite, case: Case, tally: Tally, flags: Sequence[str] = (
                     yield f"{advice.name} is not placed after: {one['sentence']}"
                     break
     tally.counts["simulations of changed inputs"] += len(outputs)
+
+
+def _is_unsafe(case: Case, advice: Advice, suggestion: Json) -> bool:
+    """Return whether a suggestion sets a label of a controller, or evicts a pod of a DaemonSet or the same workload."""
+    protected = [*case.all("DaemonSet"), *filter(None, [case.workload_of(advice.name)])]
+    for part in suggestion.get("parts") or [suggestion]:
+        change = part.get("change", {})
+        if part["kind"] == "labelNode" and any("/" in key for key in change):
+            return True
+        names = (key.rpartition("/")[2] for key in change.get("pods", "").split(","))
+        if any(case.workload_of(name) in protected for name in names):
+            return True
+    return False
 
 
 def _ways(suite: Suite, case: Case, advice: Advice, suggestion: Json) -> Iterator[Case]:

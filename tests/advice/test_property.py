@@ -42,3 +42,12 @@ def test_a_repeated_suggestion_fails() -> None:
             yield one._replace(explanation={"helps": one.explanation.get("helps", []) * 2})
 
     assert "is told twice" in first_failure(SUITES[0]._replace(advice=doubled))
+
+
+def test_removing_a_pod_of_the_same_workload_fails() -> None:
+    def selfish(case, output):
+        for one in SUITES[0].advice(case, output):
+            removal = {"kind": "unsafe", "sentence": "", "change": {"pods": f"default/{one.name}"}}
+            yield one._replace(explanation={"helps": [removal]} if case.workload_of(one.name) else {})
+
+    assert "gets unsafe advice" in first_failure(SUITES[0]._replace(advice=selfish))

@@ -78,6 +78,8 @@ class Confirmation:
         if size is None:
             self._note_refutation(stated, nodes, outcome)
             return None
+        if change.kind == "addNode" and self._places(outcome, self._alike):
+            stated = several(change, size, len(self._alike))
         self._confirmed.append((stated, outcome))
         return replace(stated, simulated=True)
 

@@ -44,7 +44,7 @@ def test_enough_nodes_are_suggested_for_all_replicas_in_each_zone() -> None:
     case = Case([node("n1", zone="a"), node("n2", zone="b")], [workload("Deployment", "web", plain_spec(2000), 6)])
     found = {name: sentences(answer, "addNode") for name, answer in why_not(case).items()}
     assert found.pop("web-new-3") == ["one more node like n1 in zone a or zone b"]
-    assert list(found.values()) == [["4 more nodes like n1 in zone a or zone b"]] * 3
+    assert list(found.values()) == [["4 more nodes like n1 in zone a or zone b, for 3 pods like this one"]] * 3
 
 
 def test_a_daemon_set_without_pods_takes_the_untainted_node() -> None:

@@ -30,7 +30,7 @@ _COST: Final = 60
 _VARIANT_COST: Final = 5
 _MAX_TEMPLATES: Final = 12
 _HASH_MULTIPLIER: Final = np.int64(6_364_136_223_846_793_005)
-_OWN_KEYS: Final = ("like", "count")
+_OWN_KEYS: Final = ("like", "count", "forPods")
 """The details that a label of the same name must not replace."""
 _INSTANCE_TYPE_LABELS: Final = ("node.kubernetes.io/instance-type", "beta.kubernetes.io/instance-type")
 
@@ -136,15 +136,16 @@ def copy_of(change: Suggestion, index: int) -> Suggestion:
     return change.another(index)
 
 
-def several(change: Suggestion, number: int) -> Suggestion:
-    """Restate an addNode suggestion for several nodes. Its edits stay those of one node."""
+def several(change: Suggestion, number: int, pods: int = 1) -> Suggestion:
+    """Restate an addNode suggestion for several nodes, which place so many pods. Its edits stay those of one node."""
     if number == 1:
         return change
+    purpose = f", for {pods} pods like this one" if pods > 1 else ""
     return replace(
         change,
-        details={**change.details, "count": str(number)},
+        details={**change.details, "count": str(number), **({"forPods": str(pods)} if purpose else {})},
         cost=change.cost + number - 1,
-        what=lambda nodes: change.what(nodes).replace("one more node", f"{number} more nodes", 1),
+        what=lambda nodes: change.what(nodes).replace("one more node", f"{number} more nodes", 1) + purpose,
     )
 
 
@@ -160,7 +161,7 @@ def _merged(kind: str, changes: Sequence[Suggestion]) -> Suggestion:
     details = {**first.details, "zone": ",".join(zones), "likeByZone": ",".join(models[zone] for zone in zones)}
     words = f"one more node like {kind} in {listed([zone_text(zone) for zone in zones], word='or')}"
     merged = replace(first, details=details, what=lambda _: words)
-    return replace(several(merged, int(details.get("count", 1))), cost=first.cost)
+    return replace(several(merged, int(details.get("count", 1)), int(details.get("forPods", 1))), cost=first.cost)
 
 
 def zone_text(zone: str) -> str:
