@@ -24,6 +24,8 @@ class GroupScheduler(Protocol):
 
     api_group: ClassVar[str] = ""
     """The API group of its PodGroups, which is its key in `Scheduler.group_schedulers`."""
+    group_kind: ClassVar[Kind[Any]]
+    """Its kind of PodGroup."""
     group_explainer_path: ClassVar[str] = ""
     """Its `explain.groups.GangExplainer` as "module:Class", which is imported on first use."""
     needs_finished_pods: ClassVar[bool] = True
@@ -86,11 +88,10 @@ class Quorum(NamedTuple):
 class PermitGangs(GroupScheduler, abc.ABC):
     """A plugin whose gangs are scheduled pod by pod, and wait at Permit until enough members have a node.
 
-    Its PodGroups are of `group_kind`, and have `spec.min_member` and `spec.min_resources`. Explanations place the
+    Its PodGroups have `spec.min_member` and `spec.min_resources`. Explanations place the
     members without calling the plugin's extension points, and ask these methods instead, which must not write.
     """
 
-    group_kind: ClassVar[Kind[Any]]
     group_explainer_path = "scheduler.gangs.explain.permit:PermitExplainer"
     needs_finished_pods = False
 

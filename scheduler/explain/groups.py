@@ -6,7 +6,7 @@ import abc
 import math
 import time
 from pkgutil import resolve_name
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from scheduler.api.times import format_time
 from scheduler.explain.views import Decision, Evaluation, Summary
@@ -73,6 +73,8 @@ class GangExplainer(abc.ABC):
     ) -> None:
         self.api_group = runner.api_group
         self.options = GroupOptions(clock, seconds, dry_runs, replay)
+        self.confirm: Callable[[Sequence[Any]], bool | None] | None = None
+        """If set, it gets the changes of each suggestion, and returns whether they hold, or None if it cannot tell."""
         self._scheduler = scheduler
         self._state = scheduler.state
 

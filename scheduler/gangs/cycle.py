@@ -48,6 +48,7 @@ class PodGroupCycle(GroupScheduler):
     """Schedules the groups that the scheduler pops from `queue`."""
 
     api_group = KUBERNETES_GANGS
+    group_kind = POD_GROUPS
     group_explainer_path = "scheduler.gangs.explain.kubernetes:KubernetesExplainer"
 
     def __init__(self, scheduler: Scheduler, queue: GroupQueue, handle: Handle) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from msgspec.structs import replace
@@ -13,14 +14,17 @@ from scheduler.assembly.errors import ManifestError
 from scheduler.config.features import FeatureGates
 from scheduler.config.load import load_config
 from scheduler.explain.explanation import SIMULATED, explain
-from scheduler.explain.groups import AmbiguousGroupError, GroupOptions, gang_explainers
+from scheduler.explain.groups import AmbiguousGroupError, GroupOptions
 from scheduler.explain.pod_view import pod_view
 from scheduler.explain.steps import in_one_go
 from scheduler.framework.explain.wording import listed
+from scheduler.simulate.advice.reruns import Reruns
 from scheduler.simulate.gang_kinds import GROUP_KINDS, NEEDS, groups_of
 from scheduler.simulate.inputs.declared import extra_kinds
+from scheduler.simulate.pending_gangs import SimulatedGangs
 from scheduler.simulate.volcano.inputs import with_volcano_kinds
-from scheduler.simulate.volcano.local import LocalInput
+from scheduler.simulate.volcano.local import LocalInput, simulation_of
+from scheduler.simulate.whatif.scale import make_missing_pods
 from scheduler.simulate.world import key_of
 from scheduler.volcano.kinds import JOBS
 
@@ -30,7 +34,6 @@ if TYPE_CHECKING:
     from scheduler.config.types import KubeSchedulerConfiguration
     from scheduler.config.volcano.types import VolcanoConf
     from scheduler.explain.explanation import PodExplanation
-    from scheduler.explain.groups import GangExplainer
     from scheduler.explain.views import GroupExplanation
     from scheduler.simulate.simulation import Simulation
     from scheduler.simulate.world import Key
@@ -96,7 +99,7 @@ class LocalGangs:
             raise AmbiguousGroupError("/".join(key), found)
         # Volcano's controller creates groups for pods that name none.
         found = found or [api for api in wanted if api == VOLCANO_GANGS and self._has(api)]
-        view = in_one_go(self._start(found[0], key)[1].group("/".join(key))) if found else None
+        view = self._start(found[0], key)[1].group("/".join(key)) if found else None
         if view is None and found == [VOLCANO_GANGS] and key in self._defined[VOLCANO_GANGS]:
             raise ManifestError(
                 f"scheduler {self._given.volcano_name} has no PodGroup {namespace}/{name}: "
@@ -112,10 +115,10 @@ class LocalGangs:
         pod = self._world.pods.get((namespace, name))
         for api, group in groups_of(pod).items() if pod is not None else ():
             if api != VOLCANO_GANGS and self._may_enable(api):
-                simulation, explainer = self._start(api, (namespace, group))
+                simulation, gangs = self._start(api, (namespace, group))
                 info = simulation.scheduler.unscheduled.find(namespace, name)
-                if info is not None and explainer.explains(info):
-                    evaluation = in_one_go(explainer.evaluate(info))
+                if info is not None and gangs.explainer.explains(info):
+                    evaluation = in_one_go(gangs.explainer.evaluate(info))
                     # The pod's queue history comes from this simulation, not from the real cluster, so drop it.
                     view = replace(
                         pod_view(simulation.scheduler, None, namespace, name), history=(), added="", queue=""
@@ -124,7 +127,7 @@ class LocalGangs:
                     return explain(view, time=evaluation.time, evaluation=evaluation, source=SIMULATED)
         return None
 
-    def _start(self, api_group: str, key: Key) -> tuple[Simulation, GangExplainer]:
+    def _start(self, api_group: str, key: Key) -> tuple[Simulation, SimulatedGangs]:
         """Return a simulation that has not run and schedules all of the input's kinds of gang, and the explainer."""
         given = self._given
         members = self._schedulers[api_group].get(key, "") if api_group != VOLCANO_GANGS else ""
@@ -136,11 +139,13 @@ class LocalGangs:
             self._note(f"No profile has the schedulerName {members}: assuming profile {names[0]} for all pending pods.")
         conf = given.volcano() if self._has(VOLCANO_GANGS) and members != given.volcano_name else None
         takes_all = given.config is None or is_foreign
-        simulation = self._input.simulation(self._world, config, gates, conf, given.volcano_name, takes_all=takes_all)
-        for explainer in gang_explainers(simulation.scheduler, GroupOptions(replay=self._replay)):
-            if explainer.api_group == api_group:
-                return simulation, explainer
-        raise ManifestError(f"PodGroup {'/'.join(key)} is of {api_group}, which needs {NEEDS[api_group]}")
+        build = partial(simulation_of, config, gates, conf, given.volcano_name, takes_all=takes_all)
+        simulation = self._input.prepared(build, self._world)
+        if api_group not in simulation.scheduler.group_schedulers:
+            raise ManifestError(f"PodGroup {'/'.join(key)} is of {api_group}, which needs {NEEDS[api_group]}")
+        # A cluster's waiting pods have been tried, and its changes are not edits of an input.
+        reruns = Reruns(self._world, self._input.given, make_missing_pods, build) if self._replay else None
+        return simulation, SimulatedGangs(simulation, api_group, GroupOptions(replay=self._replay), reruns)
 
     def _may_enable(self, api_group: str) -> bool:
         """Return whether the given settings schedule a kind of gang, or leave that open."""

@@ -15,9 +15,8 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
     from scheduler.cache.pods import PodInfo
-    from scheduler.cycle.scheduler import Scheduler
-    from scheduler.explain.groups import GangExplainer
     from scheduler.explain.views import GroupExplanation
+    from scheduler.simulate.advice.reruns import Reruns
     from scheduler.simulate.decisions import PodDecision
     from scheduler.simulate.simulation import Simulation
     from scheduler.simulate.world import World
@@ -29,7 +28,6 @@ _MAX_GROUPS: Final = 100
 _MAX_REPLAYED: Final = 1000
 """The most pending pods with which dry runs start from the beginning of the simulation."""
 _NO_SEARCH: Final = "too many groups wait to try changes for each: use berth explain podgroup"
-_AT_THE_END: Final = "changes were tried on the end state: pods that this simulation placed may take the new room"
 
 
 class PendingGangs(NamedTuple):
@@ -65,38 +63,55 @@ def explain_gangs(
     members: dict[str, tuple[str, GroupExplanation | None]] = {}
     for index, (api_group, key, pods) in enumerate(waiting):
         options = GroupOptions(seconds=math.inf, dry_runs=min(budget, MAX_DRY_RUNS))
-        final = _explainer(scheduler, api_group, options)
-        first = None if start is None else _explainer(start.scheduler, api_group, options._replace(replay=True))
+        final = SimulatedGangs(simulation, api_group, options, simulation.reruns)
+        replay = options._replace(replay=True)
+        first = None if start is None else SimulatedGangs(start, api_group, replay, simulation.reruns)
         view = _explained(final, first, key, pods) if index < most else None
         if view is not None:
             budget -= 1 + view.tried
             views.append(replace(view, time=""))
-        uncreated = first.waiting().get(key, ()) if first is not None and not pods else ()
+        uncreated = first.explainer.waiting().get(key, ()) if first is not None and not pods else ()
         members |= dict.fromkeys((pod.key for pod in (*pods, *uncreated)), (key, view))
     decisions = [_with_group(one, *members.get(one.pod, ("", None))) for one in decisions]
     return PendingGangs(tuple(views), decisions, [key for _, key, _ in waiting[most:]])
 
 
+class SimulatedGangs:
+    """Explains a simulation's gangs of one kind. With `reruns`, another simulation confirms each suggestion."""
+
+    def __init__(self, simulation: Simulation, api_group: str, options: GroupOptions, reruns: Reruns | None) -> None:
+        self._simulation, self._reruns = simulation, reruns
+        explainers = gang_explainers(simulation.scheduler, options)
+        self.explainer = next(one for one in explainers if one.api_group == api_group)
+
+    def group(self, key: str, member: PodInfo | None = None) -> GroupExplanation | None:
+        """Explain a group, with the changes that admit it, or that place its pending `member`."""
+        from scheduler.simulate.gang_confirmation import GangConfirmation  # imported only when a gang waits
+
+        explainer, wanted = self.explainer, "" if member is None else member.key
+        if self._reruns is not None:
+            pending = explainer.waiting().get(key, ())
+            explainer.confirm = GangConfirmation(
+                self._reruns, self._simulation, explainer.api_group, key, pending, wanted
+            )
+        return in_one_go(explainer.group(key)) if member is None else in_one_go(explainer.evaluate(member)).group
+
+
 def _explained(
-    final: GangExplainer, first: GangExplainer | None, key: str, pods: Sequence[PodInfo]
+    final: SimulatedGangs, first: SimulatedGangs | None, key: str, pods: Sequence[PodInfo]
 ) -> GroupExplanation | None:
-    """Explain a gang with the explainer of the `first` state if that applies, or else with that of the `final` one."""
-    view = in_one_go(final.group(key, advise=False))
+    """Explain a gang in the `first` state if that applies, or else in the `final` one."""
+    view = in_one_go(final.explainer.group(key, advise=False))
     if view is None or (view.result != UNSCHEDULABLE and not pods):
         return None
-    if final.options.dry_runs <= 0:
+    if final.explainer.options.dry_runs <= 0:
         return replace(view, not_tried=(*view.not_tried, _NO_SEARCH))
-    if view.result == UNSCHEDULABLE and first is not None:
-        replayed = in_one_go(first.group(key))
-        if replayed is not None and replayed.result == UNSCHEDULABLE:
-            return replace(replayed, phase=view.phase, queue=view.queue)
-    # A group that is not unschedulable has its minimum, and the question is what would place its next member.
-    view = in_one_go(final.group(key)) if view.result == UNSCHEDULABLE else in_one_go(final.evaluate(pods[0])).group
-    return replace(view, not_tried=(*view.not_tried, _AT_THE_END)) if view is not None and view.helps else view
-
-
-def _explainer(scheduler: Scheduler, api_group: str, options: GroupOptions) -> GangExplainer:
-    return next(one for one in gang_explainers(scheduler, options) if one.api_group == api_group)
+    if view.result != UNSCHEDULABLE:  # It has its minimum, so the question is what would place its next member.
+        return final.group(key, pods[0])
+    replayed = None if first is None else first.group(key)
+    if replayed is not None and replayed.result == UNSCHEDULABLE:
+        return replace(replayed, phase=view.phase, queue=view.queue)
+    return final.group(key)
 
 
 def _with_group(decision: PodDecision, key: str, view: GroupExplanation | None) -> PodDecision:

@@ -25,7 +25,7 @@ from scheduler.volcano.cache import JobCache
 from scheduler.volcano.engine import Engine
 from scheduler.volcano.eviction_loops import EvictionLoops
 from scheduler.volcano.evictions import Evictions
-from scheduler.volcano.kinds import WATCHES
+from scheduler.volcano.kinds import POD_GROUPS, WATCHES
 from scheduler.volcano.model.result import Hold, SessionResult, SkippedJob, changed_keys
 from scheduler.volcano.model.task import TaskStatus
 from scheduler.volcano.recovery import Recovery
@@ -64,6 +64,7 @@ class VolcanoRunner(GroupScheduler):
     """
 
     api_group = VOLCANO_GANGS
+    group_kind = POD_GROUPS
     group_explainer_path = "scheduler.volcano.explain.explainer:GroupExplainer"
 
     def __init__(

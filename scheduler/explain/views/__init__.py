@@ -24,12 +24,13 @@ from scheduler.explain.views.groups import (
     GroupExplanation,
     GroupHelp,
     GroupPlacement,
+    HelpPart,
     Members,
     QueueList,
     QueueView,
 )
 from scheduler.explain.views.pods import Pending, PendingGroup, PodView, QueueEvent
-from scheduler.explain.views.whynot import Evaluation, Help, HelpPart, NearestMiss, WhyNot
+from scheduler.explain.views.whynot import Evaluation, Help, NearestMiss, WhyNot
 from scheduler.framework.explain.base_view import API_VERSION, View
 from scheduler.framework.explain.filter_views import (
     AffinityArithmetic,

@@ -81,13 +81,27 @@ class GroupDomain(View, frozen=True, kw_only=True):
     reason: str = ""
 
 
+class HelpPart(View, frozen=True, kw_only=True):
+    """One of the changes that a suggestion combines. `nodes` are the nodes that it edits."""
+
+    kind: str
+    change: Mapping[str, str] = {}
+    nodes: tuple[str, ...] = ()
+
+
 class GroupHelp(View, frozen=True, kw_only=True):
-    """A change with which a dry run admitted the group. `kind` and `change` are its machine-readable form."""
+    """A change with which a dry run admitted the group. `kind` and `change` are its machine-readable form.
+
+    `parts` are the single changes, if `kind` joins several with "+". A change to members has the detail `member`, and
+    applies to all pending members with that one's spec. `simulated`: another simulation confirmed it too.
+    """
 
     kind: str
     sentence: str
     change: Mapping[str, str] = {}
     commands: tuple[str, ...] = ()
+    parts: tuple[HelpPart, ...] = ()
+    simulated: bool = False
 
 
 class GroupExplanation(View, frozen=True, kw_only=True):

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 
 from scheduler.explain.views.decisions import Decision, Rejected
-from scheduler.explain.views.groups import GroupExplanation
+from scheduler.explain.views.groups import GroupExplanation, HelpPart
 from scheduler.framework.explain.base_view import View
 from scheduler.framework.explain.filter_views import AffinityArithmetic, Lack, SpreadArithmetic
 from scheduler.framework.explain.preemption_views import Preemption
@@ -15,14 +15,6 @@ class NearestMiss(View, frozen=True, kw_only=True):
     node: str
     sentence: str
     lacks: tuple[Lack, ...] = ()
-
-
-class HelpPart(View, frozen=True, kw_only=True):
-    """One of the changes that a suggestion combines. `nodes` are the nodes that it edits."""
-
-    kind: str
-    change: Mapping[str, str] = {}
-    nodes: tuple[str, ...] = ()
 
 
 class Help(View, frozen=True, kw_only=True):

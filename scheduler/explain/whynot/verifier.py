@@ -96,7 +96,8 @@ def applied(state: ClusterState, change: Suggestion) -> Iterator[bool]:
             if current is not None:
                 pods.remove(current)
         for pod in change.come:
-            pods.add(pod, pod.node_name)
+            if state.pods.get(pod.uid) is None:  # Two edits of one node can attract the same DaemonSet.
+                pods.add(pod, pod.node_name)
         yield True
 
 

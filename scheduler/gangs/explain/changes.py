@@ -39,12 +39,20 @@ class Change:
 
 @dataclass(frozen=True)
 class Candidate:
-    """A change that comes in the sizes 1 to `largest`. `kind` and `target` identify it."""
+    """A change that comes in the sizes 1 to `largest`. `kind` and `target` identify it.
+
+    `sources` are the plugins that proposed an edit of the members. Two edits by one plugin may not apply together.
+    """
 
     kind: str
     target: str
     sized: Callable[[int], Change] = field(compare=False)
     largest: int = field(default=1, compare=False)
+    sources: frozenset[str] = frozenset()
+
+    def excludes(self, other: Candidate) -> bool:
+        """Return whether the two cannot be combined."""
+        return self == other or not self.sources.isdisjoint(other.sources)
 
     @classmethod
     def fixed(cls, kind: str, change: Change) -> Candidate:

@@ -5,6 +5,8 @@ from __future__ import annotations
 from itertools import islice
 from typing import TYPE_CHECKING, Final
 
+from msgspec.structs import replace
+
 from scheduler.api.owners import controller_of
 from scheduler.api.resource_names import CPU
 from scheduler.concurrency.suspension import checkpoint
@@ -17,7 +19,7 @@ from scheduler.framework.explain.kubectl import combined
 from scheduler.framework.explain.suggestion import Suggestion
 from scheduler.framework.explain.wording import count, listed, quantity, resource_word
 from scheduler.gangs.explain.changes import Candidate, Change
-from scheduler.gangs.explain.misfit import surveyed
+from scheduler.gangs.explain.misfit import running, surveyed
 from scheduler.plugins.noderesources.suggest import lowered
 
 if TYPE_CHECKING:
@@ -47,7 +49,7 @@ def misfit_candidates(misfit: Misfit, state: ClusterState, profile: Profile, err
         return []
     alike = [other for other in misfit.pending if other.shape.pod.spec == pod.shape.pod.spec]
     found: list[Candidate] = []
-    with surveyed(state, profile, misfit) as (verifier, survey):
+    with running(state, misfit.daemons), surveyed(state, profile, misfit) as (verifier, survey):
         options = [option for generate in generators(survey) for option in generate(survey) if option]
         options.sort(key=lambda option: option[0].cost)
         for option in [one for one in options if one[0].kind not in ("addNode", "lowerRequests")][:_MAX_OPTIONS]:
@@ -60,7 +62,7 @@ def misfit_candidates(misfit: Misfit, state: ClusterState, profile: Profile, err
         found.insert(0, Candidate.fixed("removeGates", change))
     found += [_lower_request(name, amount, alike) for name, amount in misfit.requests.items() if amount > 1]
     largest = min(_MAX_NEW_NODES, max(2 * misfit.demand, 16))
-    return found + [_add_nodes(one, largest, misfit.topology_key) for one in new_nodes]
+    return found + [_add_nodes(one, largest, misfit, state) for one in new_nodes]
 
 
 def _by_domain(option: Option, state: ClusterState, topology_key: str) -> list[Option]:
@@ -74,7 +76,7 @@ def _by_domain(option: Option, state: ClusterState, topology_key: str) -> list[O
 
 
 def _from_option(verifier: Verifier, option: Option, alike: Sequence[PodInfo]) -> Iterator[Candidate]:
-    """Turn a plugin's option into a candidate. A gang may need several of its node edits at once."""
+    """Turn a plugin's option into a candidate: its first node edits together, or else one of its alternatives."""
     verified: list[tuple[bool, str, Suggestion]] = []
     for one in option[:_MAX_EDITED_NODES]:
         checkpoint()
@@ -95,10 +97,30 @@ def _from_option(verifier: Verifier, option: Option, alike: Sequence[PodInfo]) -
         commands = combined(edit.kubectl for edit in edits)
         return Change(listed(texts), details | ({"nodes": nodes} if nodes else {}), cluster=edits, kubectl=commands)
 
-    if first.pod is not None:
-        yield Candidate.fixed(first.kind, for_pods(text, first, alike))
-    else:
-        yield Candidate(first.kind, text, several, len(useful))
+    def alternative(number: int) -> Change:
+        text, edit = useful[number - 1]
+        if edit.pod is not None:
+            return for_pods(text, edit, alike)
+        edit = _for_claims(edit, verifier.pod, alike, verifier.state)
+        if nodes := [pod.node_name for pod in edit.come]:  # A pod to start first helps only where it was tried.
+            return Change(f"{text} (on {listed(nodes)})", {**edit.details, "nodes": ",".join(nodes)}, cluster=[edit])
+        return Change(text, edit.details, cluster=[edit], kubectl=edit.kubectl)
+
+    sized = several if first.nodes and first.pod is None else alternative
+    yield Candidate(first.kind, text, sized, len(useful), frozenset() if first.pod is None else first.sources)
+
+
+def _for_claims(edit: Suggestion, pod: PodInfo, alike: Sequence[PodInfo], state: ClusterState) -> Suggestion:
+    """Extend the edit of a claim that a template generated for `pod` to the claims of the members like it."""
+    if "template" not in edit.details:
+        return edit
+    entries = {name: entry for entry, name in pod.claim_names.items()}
+    objects = []
+    for kind, item in edit.objects:
+        names = (other.claim_names.get(entries.get(item.metadata.name, "")) for other in alike)
+        claims = filter(None, (state.objects.get(kind, pod.namespace, name) for name in names if name))
+        objects += [(kind, replace(claim, spec=item.spec)) for claim in claims]
+    return replace(edit, objects=tuple(objects) or edit.objects)
 
 
 def for_pods(text: str, edit: Suggestion, pods: Sequence[PodInfo]) -> Change:
@@ -127,7 +149,7 @@ def _lower_request(name: str, amount: int, pods: Sequence[PodInfo]) -> Candidate
             f"requesting {details[name]} {resource_word(name)} instead of {quantity(name, amount)}", edit, pods
         )
 
-    return Candidate("lowerRequests", name, change, units // 2)
+    return Candidate("lowerRequests", f"{name} of {pods[0].name}", change, units // 2)
 
 
 def _new_nodes(verifier: Verifier, options: Sequence[Option]) -> Iterator[Suggestion]:
@@ -138,14 +160,16 @@ def _new_nodes(verifier: Verifier, options: Sequence[Option]) -> Iterator[Sugges
         yield from islice(fitting, 1)
 
 
-def _add_nodes(one: Suggestion, largest: int, topology_key: str) -> Candidate:
-    node = one.new[0].metadata
+def _add_nodes(one: Suggestion, largest: int, misfit: Misfit, state: ClusterState) -> Candidate:
+    node, topology_key = one.new[0].metadata, misfit.topology_key
+    daemons = [pod for pod in misfit.daemons if pod.node_name == one.details["like"]]
     domain = node.labels.get(topology_key, node.name)
     what = one.what(()) + ("" if domain in (node.name, one.details.get("zone")) else f" in {topology_key}={domain}")
 
     def change(number: int) -> Change:
         text = what.replace("one more node", f"adding {count(number, 'node')}", 1)
-        copies = [copy_of(one, index) for index in range(number)]
+        with running(state, daemons):
+            copies = [copy_of(one, index) for index in range(number)]
         return Change(text, {**one.details, "count": str(number)}, cluster=copies)
 
     return Candidate("addNode", what, change, largest)

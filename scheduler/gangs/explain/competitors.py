@@ -8,8 +8,10 @@ from typing import TYPE_CHECKING, Any, Final
 
 from msgspec.structs import replace
 
+from scheduler.cache.shapes import PinnedShape
 from scheduler.cycle.group.transaction import Workspace
 from scheduler.explain.groups import GangExplainer, gang_explainers
+from scheduler.framework.explain.removal import is_of_node
 from scheduler.gangs.explain.dry_run import DryProfiles, DryRun, Trial
 from scheduler.gangs.explain.misfit import occupy
 from scheduler.queue.plugin_errors import PluginErrors, guarded_sort_key
@@ -74,6 +76,12 @@ class Competitors:
                     tried.add(gang)
                     in_gangs += self._bind(transaction, *gangs.attempt(gang[1], dry))
             yield len(singles.nodes) + in_gangs
+
+    def daemons(self) -> list[PodInfo]:
+        """Return the pending DaemonSet pods, each with the name of the node that it is for."""
+        state, pods = self._scheduler.state, filter(is_of_node, self._scheduler.unscheduled)
+        pinned = ((pod, pod.shape.shared) for pod in pods if state.pods.get(pod.uid) is None)
+        return [pod.on(shape.node_name) for pod, shape in pinned if isinstance(shape, PinnedShape)]
 
     def _bind(self, transaction: Transaction, pods: Sequence[PodInfo], trial: Trial | None) -> int:
         state = self._scheduler.state

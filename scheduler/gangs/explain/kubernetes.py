@@ -141,7 +141,9 @@ class KubernetesExplainer(QueuedExplainer):
             size, (namespace, _, name) = len(gang.pending) + len(gang.placed), gang.key.partition("/")
             spec = PodGroupSpec(scheduling_policy=_policy(size))
             if gang.pending:
-                spec = replace(spec, priority=gang.pending[0].priority)
+                spec = replace(
+                    spec, priority=gang.pending[0].priority, priority_class_name=gang.pending[0].priority_class_name
+                )
             new = PodGroup(metadata=ObjectMeta(name=name, namespace=namespace), spec=spec)
             details = {"minCount": str(size)}
             text = f"creating PodGroup {name} with minCount {size}"

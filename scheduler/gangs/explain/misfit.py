@@ -35,7 +35,8 @@ class Misfit(NamedTuple):
     """The first member that found no room, and the nodes of the members that did.
 
     `requests` are the member's amounts, and `demand` is the number of waiting pods that may take new nodes. `domain` is
-    the value of `topology_key` in which the members were tried, or None for all nodes.
+    the value of `topology_key` in which the members were tried, or None for all nodes. `daemons` are pending
+    DaemonSet pods with their nodes' names, which show what a new node would get.
     """
 
     pod: PodInfo
@@ -45,6 +46,7 @@ class Misfit(NamedTuple):
     demand: int
     topology_key: str = ""
     domain: str | None = None
+    daemons: Sequence[PodInfo] = ()
 
 
 class _DomainSurvey(Survey):
@@ -71,6 +73,16 @@ def occupy(transaction: Transaction, state: ClusterState, profile: Profile, pod:
     except PluginError:
         return False
     return transaction.allocate(cycle, node) is None
+
+
+@contextmanager
+def running(state: ClusterState, pods: Iterable[PodInfo]) -> Iterator[None]:
+    """Temporarily count pods on the nodes that they name, whether or not they fit."""
+    with state.what_if() as trial:
+        for pod in pods:
+            if pod.node_name in state.nodes and state.pods.get(pod.uid) is None:
+                trial.add(pod, pod.node_name)
+        yield
 
 
 @contextmanager

@@ -193,7 +193,7 @@ class QueuedExplainer(CompetingGangs):
     ) -> Steps[GroupExplanation]:
         if any(blocker.limit == "error" for blocker in outcome.blockers):
             return view
-        view = yield from _Search(self, outcome, member, start + self.options.seconds).advise(view)
+        view = yield from _Search(self, outcome, member, start + self.options.seconds).advise(view, self.confirm)
         return replace(view, not_tried=(*view.not_tried, CUT_SHORT)) if self.competitors.cut_short else view
 
     def candidates(self, outcome: GangOutcome, member: PodInfo | None, errors: dict[str, str]) -> list[Candidate]:
@@ -201,7 +201,7 @@ class QueuedExplainer(CompetingGangs):
         found = list(self.group_candidates(outcome.gang))
         if (misfit := outcome.misfit(member)) is None or outcome.gang.group is None:
             return found
-        misfit = misfit._replace(demand=len(self._scheduler.unscheduled))
+        misfit = misfit._replace(demand=len(self._scheduler.unscheduled), daemons=self.competitors.daemons())
         # Another domain may need a smaller change than the one that comes closest.
         elsewhere = [] if misfit.domain is None else [misfit._replace(peers=(), domain=None)]
         profile = self.competitors.profiles.of(misfit.pod)

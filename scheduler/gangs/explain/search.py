@@ -13,20 +13,23 @@ from typing import TYPE_CHECKING, Final, Generic, NamedTuple, TypeAlias, TypeVar
 from msgspec.structs import replace
 
 from scheduler.explain.groups import MAX_DRY_RUNS
-from scheduler.explain.views import GroupHelp
+from scheduler.explain.views import GroupHelp, HelpPart
 from scheduler.framework.explain.kubectl import combined, shell_lines
 from scheduler.framework.explain.wording import count, listed
 from scheduler.gangs.explain.changes import Candidate
 
 if TYPE_CHECKING:
-    from collections.abc import Hashable, Iterable, Sequence
+    from collections.abc import Callable, Hashable, Iterable, Sequence
 
     from scheduler.explain.steps import Steps
     from scheduler.explain.views import GroupExplanation
     from scheduler.gangs.explain.changes import Change
 
+    Confirm = Callable[[Sequence[Change]], bool | None]
+
 _MAX_COMBINED: Final = 3
 _SHOWN: Final = 6
+_NOT_SIMULATED: Final = "not every suggestion could be simulated in full: other pods may take the room"
 TIE_BREAKS: Final = 6
 """How many ways of breaking ties between nodes a change must succeed with, if the result may depend on them."""
 
@@ -62,6 +65,8 @@ class ChangeSearch(abc.ABC, Generic[R]):
         self._baseline = baseline
         self._deadline = deadline
         self._dry_runs = dry_runs
+        self._confirm: Confirm | None = None
+        self._simulated: list[Sizes] = []
         self.tried = 0
         self.notes: dict[str, str] = {}
 
@@ -89,9 +94,12 @@ class ChangeSearch(abc.ABC, Generic[R]):
     def _effects(self, outcome: R) -> Effects:
         """Return what else a successful change does, compared with the baseline."""
 
-    def advise(self, view: GroupExplanation) -> Steps[GroupExplanation]:
-        """Return the explanation with the results of `run`."""
+    def advise(self, view: GroupExplanation, confirm: Confirm | None) -> Steps[GroupExplanation]:
+        """Return the explanation with the results of `run`. See `GangExplainer.confirm`."""
+        self._confirm = confirm
         helps = yield from self.run()
+        if confirm is not None and not all(one.simulated for one in helps):
+            self.notes["simulated"] = _NOT_SIMULATED
         return replace(view, helps=helps, tried=self.tried, not_tried=(*view.not_tried, *self.notes.values()))
 
     def run(self) -> Steps[tuple[GroupHelp, ...]]:
@@ -104,7 +112,11 @@ class ChangeSearch(abc.ABC, Generic[R]):
             for candidate in dict.fromkeys(self._candidates(before)):
                 kinds = frozenset(one.kind for one in (*applied, candidate))
                 sizes = {**applied, candidate: _worth_trying(candidate, found.get(kinds, ({},))[0])}
-                if candidate in applied or sizes[candidate] < 1 or (len(found) == _SHOWN and kinds not in found):
+                if (
+                    any(map(candidate.excludes, applied))
+                    or sizes[candidate] < 1
+                    or (len(found) == _SHOWN and kinds not in found)
+                ):
                     continue
                 after = yield from self._try(sizes)
                 if after is None:
@@ -143,7 +155,7 @@ class ChangeSearch(abc.ABC, Generic[R]):
         return self._dry_run(_changes(sizes), 0)
 
     def _holds(self, sizes: Sizes, outcome: R) -> Steps[bool]:
-        """Return whether a change that succeeded once does so however ties between nodes are broken."""
+        """Return whether a change that succeeded once does so however ties are broken, and is confirmed."""
         for seed in range(1, TIE_BREAKS) if self._by_chance(outcome) else ():
             yield
             if self._exhausted(finishing=True):
@@ -151,7 +163,9 @@ class ChangeSearch(abc.ABC, Generic[R]):
             other = self._dry_run(_changes(sizes), seed)
             if other is None or not self._admits(other):
                 return False
-        return True
+        confirmed = None if self._confirm is None else self._confirm(_changes(sizes))
+        self._simulated += [sizes] if confirmed else []
+        return confirmed is not False
 
     def _smallest(self, sizes: Sizes, outcome: R) -> Steps[tuple[Sizes, R] | None]:
         """Return the smallest form of a successful change that holds, or None."""
@@ -189,6 +203,8 @@ class ChangeSearch(abc.ABC, Generic[R]):
             kind="+".join(kind for kind, _ in changes),
             sentence=" and ".join(change.text for _, change in changes) + str(self._effects(outcome)),
             commands=shell_lines(combined(change.kubectl for _, change in changes)),
+            parts=tuple(HelpPart(kind=kind, change=change.details) for kind, change in changes if changes[1:]),
+            simulated=sizes in self._simulated,
             change={
                 f"{index}.{key}" if changes[1:] else key: value
                 for index, (_, change) in enumerate(changes)

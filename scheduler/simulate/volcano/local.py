@@ -57,7 +57,7 @@ class LocalInput:
         manifests.notes += notes
         manifests.declare(kinds, custom)
         check_objects(manifests, volcano_name)
-        world = World(manifests.objects, manifests.workloads.values())
+        world = self.given()
         try:
             manifests.notes += make_missing_pods(world)
         except (AdmissionError, ChangeError) as exc:
@@ -68,23 +68,14 @@ class LocalInput:
             self._note(f"{one.title}: its rollout is not simulated; use berth simulate")
         return world
 
-    def simulation(
-        self,
-        world: World,
-        config: KubeSchedulerConfiguration,
-        gates: FeatureGates,
-        conf: VolcanoConf | None,
-        volcano_name: str,
-        *,
-        takes_all: bool = False,
-    ) -> Simulation:
-        """Return a prepared simulation, with a Volcano profile if there is a `conf`."""
-        build: Callable[..., Simulation] = Simulation
-        if conf is not None:
-            build = partial(VolcanoSimulation, conf=conf, name=volcano_name, workloads=world.workloads)
-        options = {"world": world, "registry": all_plugins(), "gates": gates, "takes_all": takes_all, "seed": 0}
+    def given(self) -> World:
+        """Return a new world of the input, before admission and controllers. Call `world` first."""
+        return World(self.manifests.objects, self.manifests.workloads.values())
+
+    def prepared(self, build: Callable[[World], Simulation], world: World) -> Simulation:
+        """Return a simulation that has its objects, and that will not run."""
         try:
-            simulation = build(world.objects(), config, **options)
+            simulation = build(world)
         except (AdmissionError, ChangeError) as exc:
             raise ManifestError(str(exc)) from exc
         simulation.prepare()
@@ -93,6 +84,22 @@ class LocalInput:
             for text in dict.fromkeys(f"Pods of {job_key(pod)} are not created: {reason}." for pod, reason in withheld):
                 self._note(text)
         return simulation
+
+
+def simulation_of(
+    config: KubeSchedulerConfiguration,
+    gates: FeatureGates,
+    conf: VolcanoConf | None,
+    volcano_name: str,
+    world: World,
+    *,
+    takes_all: bool = False,
+) -> Simulation:
+    """Return a simulation of a world, with a Volcano profile if there is a `conf`. Raises AdmissionError."""
+    build: Callable[..., Simulation] = Simulation
+    if conf is not None:
+        build = partial(VolcanoSimulation, conf=conf, name=volcano_name, workloads=world.workloads)
+    return build(world.objects(), config, world=world, registry=all_plugins(), gates=gates, takes_all=takes_all, seed=0)
 
 
 def load_simulation(
@@ -106,4 +113,5 @@ def load_simulation(
     """Return a synced simulation that has run no session, but already has the pods of its Jobs. See `LocalInput`."""
     found, gates = LocalInput(paths, cluster, note), FeatureGates()
     world = found.world(with_volcano_kinds(()), name)
-    return cast("VolcanoSimulation", found.simulation(world, default_config(feature_gates=gates), gates, conf, name))
+    build = partial(simulation_of, default_config(feature_gates=gates), gates, conf, name)
+    return cast("VolcanoSimulation", found.prepared(build, world))

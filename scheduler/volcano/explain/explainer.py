@@ -142,7 +142,7 @@ class GroupExplainer(GangExplainer):
             competitors=self._competitors,
             dry_runs=self.options.dry_runs,
         )
-        return (yield from search.advise(view))
+        return (yield from search.advise(view, self.confirm))
 
     def _dry_run(self, key: str) -> Outcome | None:
         return dry_run(self._state, self._runner, key, competitors=self._competitors)

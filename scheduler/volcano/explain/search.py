@@ -48,11 +48,12 @@ class Search(ChangeSearch[Outcome]):
         return dry_run(self._state, self._runner, key, changes, competitors=self._competitors, seed=seed)
 
     def _candidates(self, outcome: Outcome) -> list[Candidate]:
+        daemons = self._competitors.daemons() if self._competitors else ()
         candidates = [
             *queue_candidates(outcome, queue_views(self._runner, outcome.session)),
             *quota_candidates(outcome, self._state),
             *group_candidates(outcome, self._state),
-            *cluster_candidates(outcome, self._state, self._runner.engine.profile, self.notes),
+            *cluster_candidates(outcome, self._state, self._runner.engine.profile, self.notes, daemons),
         ]
         return sorted(candidates, key=lambda one: one.kind == "useQueue")
 

@@ -6,6 +6,7 @@ import re
 import pytest
 
 from scheduler.server.page.document import unpacked
+from tests.advice.pods import priority_class, workload
 from tests.gangs.explain.inputs import (
     COSCHEDULING,
     FLAGS,
@@ -20,6 +21,7 @@ from tests.gangs.explain.inputs import (
     pod,
     pod_group,
 )
+from tests.simulate.devices.gpus import DRIVER, device_class, manifest, template
 
 every_kind = pytest.mark.parametrize("kind", KINDS)
 NODES = [node("n0", 3), node("n1", 3)]
@@ -224,3 +226,26 @@ def test_fill_evicts_nothing_for_a_volcano_gang(berth):
     path = berth.file([group, *members], "gang.json")
     assert len(berth.json(*base, "-f", path)["volcano"]["evictions"]) == 2
     assert berth.json(*base, "--fill", path)["copies"] == 0
+
+
+@every_kind
+def test_new_nodes_get_the_pods_of_a_daemon_set_that_has_none_yet(berth, kind):
+    agent = workload("DaemonSet", "agent", pod("", priorityClassName="high")["spec"])
+    manifests = [node("n0", 3), priority_class("high", 9), agent, *gang(kind, "g", 6)]
+    for flags in ((), ("--max-reruns=0",)):
+        (view,) = berth.simulate(kind, manifests, *flags)["podGroups"]
+        assert helps(view)["addNode"]["count"] == "2"
+        assert {one.get("simulated", False) for one in view["helps"]} == {not flags}
+        assert any("could be simulated" in text for text in view.get("notTried", ())) == bool(flags)
+
+
+@every_kind
+def test_a_claim_template_is_changed_for_all_members(berth, kind):
+    two = template()
+    two["spec"]["spec"]["devices"]["requests"][0]["exactly"]["count"] = 2
+    pool = {"name": "n0", "generation": 1, "resourceSliceCount": 1}
+    devices = [{"name": f"gpu-{index}"} for index in range(3)]
+    gpus = manifest("ResourceSlice", "n0", {"driver": DRIVER, "nodeName": "n0", "pool": pool, "devices": devices})
+    members = gang(kind, "g", 3, resourceClaims=[{"name": "gpu", "resourceClaimTemplateName": "one"}])
+    view = berth.explain([node("n0", 8), device_class(), two, gpus, *members])
+    assert (view["fit"], helps(view)["fewerDevices"]["count"], helps(view)["addNode"]["count"]) == (1, "1", "2")
