@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from tests.advice import devices, pods
+from tests.advice import devices, gang_appliers, gangs, pods
 from tests.advice.appliers import APPLIERS
 from tests.advice.case import pod_advice
 
@@ -31,4 +31,8 @@ SUITES = (
     Suite("devices", devices.device_pods, 3),
     Suite("rollouts", pods.rollouts, 1),
     Suite("volumes", pods.volumes, 1),
+    *(
+        Suite(name, generate, 1, gang_appliers.APPLIERS, gangs.gang_advice)
+        for name, generate in gangs.GENERATORS.items()
+    ),
 )
