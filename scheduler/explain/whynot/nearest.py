@@ -6,15 +6,20 @@ from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
+from scheduler.api.owners import controller_of
 from scheduler.explain.views import NearestMiss
 from scheduler.explain.whynot.words import words_of
 from scheduler.framework.explain.explainers import filter_explainers, isolated
 from scheduler.framework.explain.interface import ShortageExplainer
+from scheduler.framework.explain.removal import application_of, is_sibling
 from scheduler.framework.explain.wording import listed, resource_word
 
 if TYPE_CHECKING:
+    from collections.abc import Iterator
+
     import numpy.typing as npt
 
+    from scheduler.cache.pods import PodInfo
     from scheduler.explain.views import Lack
     from scheduler.framework.explain.survey import Survey
 
@@ -50,6 +55,23 @@ def nearest_rows(survey: Survey, most: int = _MAX_ROWS) -> list[int]:
     order = np.argsort(distance, kind="stable")[:most]
     rows: list[int] = order[np.isfinite(distance[order])].tolist()
     return rows
+
+
+def nearest_siblings(survey: Survey) -> Iterator[tuple[int, list[PodInfo]]]:
+    """Yield the nearest rows that run pods of the pending pod's application, with those pods."""
+    owner, state = application_of(survey.pod), survey.state
+    if owner is None:
+        return
+    for row in nearest_rows(survey):
+        # Comparing names first spares most pods the lookup of their application.
+        named = (pod for pod in state.pods.on_node(state.nodes.name(row)) if _may_belong(pod, owner.name))
+        if pods := [pod for pod in named if is_sibling(survey.pod, pod)]:
+            yield row, pods
+
+
+def _may_belong(pod: PodInfo, name: str) -> bool:
+    owner = controller_of(pod.shape.pod.metadata)
+    return pod.name == name or (owner is not None and owner.name.startswith(name))
 
 
 def nearest_miss(survey: Survey) -> NearestMiss | None:

@@ -147,11 +147,16 @@ class Probe:
     def fits(self, released: Iterable[ResourceClaim], claims: Sequence[ResourceClaim] | None = None) -> bool:
         """Return whether the pod's claims, or `claims`, fit once others are released. Raises SearchTimeoutError."""
         self._budget.tick()
-        with with_objects(self._state, [deallocated(claim) for claim in released]):
-            try:
+        usage = self._devices.usage
+        # Restoring a claim is no new allocation, so a conflict that it has must not be reported again.
+        report, usage.on_stored = usage.on_stored, lambda _claim: None
+        try:
+            with with_objects(self._state, [deallocated(claim) for claim in released]):
                 return Search(self._devices, claims or self.claims, self._node, self._budget.tick).run()
-            except AllocationError:
-                return False
+        except AllocationError:
+            return False
+        finally:
+            usage.on_stored = report
 
 
 def held_devices(devices: Devices, views: Iterable[PoolView]) -> Counter[Name]:

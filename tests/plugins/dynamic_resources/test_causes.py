@@ -2,6 +2,11 @@
 
 import pytest
 
+from scheduler.devices.requests import Cause
+from scheduler.devices.state import devices_of
+from scheduler.explain.whynot.verifier import Verifier
+from scheduler.plugins.dynamic_resources.analysis import shortages
+from scheduler.plugins.dynamic_resources.causes import causes_of
 from tests.builders import node
 from tests.explain.whynot.cluster import Cluster
 from tests.fakes.devices import (
@@ -96,3 +101,13 @@ def test_a_selector_that_matches_nothing_shows_the_values():
     assert sentence.startswith("No device of class gpu matches the selector `")
     assert sentence.endswith('; model is "a100" (2 devices) and "l4" (1 device)')
     assert unmatched("l4", count=2) == ()
+
+
+def test_searching_for_causes_reports_no_allocation_as_new():
+    objects = [device_class(), resource_slice("n", gpus(1)), *held("gpu-0"), claim("p")]
+    cluster, reported = Cluster([node("n")], objects=objects), []
+    survey = Verifier(cluster.state, cluster.profile, cluster.info(user("p"))).survey()
+    devices_of(cluster.state).usage.on_stored = reported.append
+    assert causes_of(survey, shortages(survey)[0]) == (Cause.IN_USE,)
+    assert not reported
+    assert devices_of(cluster.state).usage.on_stored == reported.append

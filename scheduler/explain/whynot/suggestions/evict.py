@@ -9,10 +9,10 @@ from msgspec.structs import replace
 
 from scheduler.cache.pods import PodInfo  # noqa: TC001 - a NamedTuple's annotations are looked up
 from scheduler.explain.preemption import priority_needed
-from scheduler.explain.whynot.nearest import nearest_rows
+from scheduler.explain.whynot.nearest import nearest_rows, nearest_siblings
 from scheduler.framework.explain.explainers import filter_explainers
 from scheduler.framework.explain.interface import FilterExplainer
-from scheduler.framework.explain.removal import COST_PER_POD, application_of, can_remove, is_sibling, removal
+from scheduler.framework.explain.removal import COST_PER_POD, can_remove, removal
 from scheduler.framework.explain.suggestion import Option, Suggestion
 from scheduler.framework.explain.trials import fewest
 from scheduler.framework.explain.wording import listed
@@ -166,14 +166,8 @@ def _removal(pod: PodInfo, one: Victims) -> Suggestion:
 
 def _may_preempt_siblings(survey: Survey) -> bool:
     """Return whether the pod's application runs where preemption can help. With a higher priority, it evicts itself."""
-    if application_of(survey.pod) is None:
-        return False
-    state = survey.state
-    return any(
-        all(status.code is Code.UNSCHEDULABLE for status in survey.statuses(row))
-        for row in nearest_rows(survey)
-        if any(is_sibling(survey.pod, other) for other in state.pods.on_node(state.nodes.name(row)))
-    )
+    statuses = (survey.statuses(row) for row, _ in nearest_siblings(survey))
+    return any(all(status.code is Code.UNSCHEDULABLE for status in each) for each in statuses)
 
 
 def _by_priority(survey: Survey, pods: Sequence[PodInfo], solves: frozenset[str]) -> Iterator[Suggestion]:

@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
+from itertools import islice
 from typing import TYPE_CHECKING, Any, Final
 
 from msgspec.structs import replace
 
-from scheduler.explain.whynot.nearest import nearest_rows
+from scheduler.explain.whynot.nearest import nearest_siblings
 from scheduler.framework.explain.explainers import collect
 from scheduler.framework.explain.interface import FilterExplainer
 from scheduler.framework.explain.kubectl import patch
-from scheduler.framework.explain.removal import Application, application_of, is_sibling
+from scheduler.framework.explain.removal import Application, application_of
 from scheduler.framework.explain.suggestion import Option, Suggestion
 from scheduler.framework.explain.wording import count
 
@@ -35,8 +36,8 @@ def options(survey: Survey) -> Iterator[Option]:
     owner = application_of(survey.pod)
     if owner is None or owner.kind not in _REVISION_LABELS:
         return
-    by_node = (_old_pods(survey, row, _REVISION_LABELS[owner.kind]) for row in nearest_rows(survey))
-    old = [pods for pods in by_node if pods][:_MAX_NODES]
+    by_node = (_older(pods, survey.pod, _REVISION_LABELS[owner.kind]) for _, pods in nearest_siblings(survey))
+    old = list(islice(filter(None, by_node), _MAX_NODES))
     if not old:
         return
     if owner.kind == "DaemonSet":
@@ -47,16 +48,9 @@ def options(survey: Survey) -> Iterator[Option]:
     yield (_ending(survey, recreate(owner), [pod for pods in old for pod in pods]),)
 
 
-def _old_pods(survey: Survey, row: int, label: str) -> list[PodInfo]:
-    pod, state = survey.pod, survey.state
-    return [
-        other
-        for other in state.pods.on_node(state.nodes.name(row))
-        if is_sibling(pod, other)
-        and other.shape.labels.get(label) != pod.shape.labels.get(label)
-        and other.created <= pod.created
-        and not other.terminating
-    ]
+def _older(siblings: Sequence[PodInfo], pod: PodInfo, label: str) -> list[PodInfo]:
+    others = (one for one in siblings if one.shape.labels.get(label) != pod.shape.labels.get(label))
+    return [one for one in others if one.created <= pod.created and not one.terminating]
 
 
 def _ending(survey: Survey, change: Suggestion, pods: Sequence[PodInfo]) -> Suggestion:
