@@ -122,7 +122,8 @@ class LiveDecisions:
         view = pod_view(self._scheduler, self._records, namespace, name)
         if self._groups:
             view = self._groups.pods.pod(view)
-        if not view.pod_group and (pod := find_pod(self._scheduler, namespace, name)) is not None:
+        has_gangs = self._scheduler.group_schedulers.keys() - {VOLCANO_GANGS}
+        if has_gangs and not view.pod_group and (pod := find_pod(self._scheduler, namespace, name)) is not None:
             key, api_group = groups.group_of(groups.gang_explainers(self._scheduler), pod)
             view = replace(view, pod_group=key, pod_group_api=api_group)
         return None if view.state == UNKNOWN and not view.decisions and view.latest is None else view
@@ -169,7 +170,7 @@ class LiveDecisions:
             raise ExplainError(409, "ambiguousPodGroup", f"{exc}: select one with apiGroup") from exc
         if self._groups and (api_group if owner is None else owner.api_group) in ("", VOLCANO_GANGS):
             self._ready_groups()
-        return None if owner is None else await with_lock(self._scheduler.lock, owner.group(key))
+        return None if owner is None else await with_lock(self._scheduler, owner.group(key))
 
     def _ready_groups(self) -> GroupService:
         assert self._groups is not None

@@ -84,7 +84,7 @@ async def explain_group(flags: argparse.Namespace) -> int:
     try:
         return print_view(flags, await _query_or_evaluate(flags, query, local), group_parts)
     except AmbiguousGroupError as exc:
-        return complain(f"{exc}: {_QUALIFY}")
+        return complain(f"{exc}: {_QUALIFY}", code=FAILED)
 
 
 async def fetch(

@@ -105,7 +105,7 @@ class Evaluator:
     async def explain_async(self, pod: PodInfo, profile: Profile | None = None) -> Evaluation:
         """Run `steps` to completion, yielding to the event loop between steps."""
         if self._gang_explainer(pod) is not None:  # Its steps are long, and suspend with a trial applied.
-            return await with_lock(self._scheduler.lock, self.steps(pod, profile))
+            return await with_lock(self._scheduler, self.steps(pod, profile))
         return await in_turns(self.steps(pod, profile))
 
     def _gang_explainer(self, pod: PodInfo) -> GangExplainer | None:

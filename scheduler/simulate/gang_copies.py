@@ -14,6 +14,7 @@ from scheduler.simulate.admission.errors import Rejection
 from scheduler.simulate.controllers.reconcile import check_limits, controller_for
 from scheduler.simulate.copies import as_copies
 from scheduler.simulate.gang_kinds import GROUP_KINDS, in_group
+from scheduler.simulate.limits import MAX_CREATED_PODS
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
@@ -26,7 +27,7 @@ if TYPE_CHECKING:
 class GangCopies:
     """The source of a gang's copies: the manifest of its PodGroup, and the pods and workloads of its members.
 
-    A single pod is repeated up to the group's minimum. Raises ValueError if the members are fewer than that.
+    A single pod is repeated up to the group's minimum. Raises ValueError for fewer members or an invalid group.
     """
 
     def __init__(
@@ -34,8 +35,10 @@ class GangCopies:
     ) -> None:
         self._api_group, self._group, self._workloads = api_group, group, workloads
         self.key = group["metadata"].get("namespace") or "default", group["metadata"]["name"]
-        spec = group.get("spec") or {}
-        minimum = spec.get("minMember") or ((spec.get("schedulingPolicy") or {}).get("gang") or {}).get("minCount", 1)
+        kind = GROUP_KINDS[api_group]
+        minimum = max(kind.read(kind.stored(group)).min_count, 1)
+        if minimum > MAX_CREATED_PODS:
+            raise ValueError(f"PodGroup {'/'.join(self.key)} needs more than {MAX_CREATED_PODS:,} members")
         self._pods = [*pods] * minimum if len(pods) == 1 and not workloads else pods
         self.pods = len(self._pods) + sum(workload.replicas for workload in workloads)
         """The number of pods in a copy."""

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 from msgspec.structs import replace
 
 from scheduler.api.kinds import Kind
+from scheduler.api.meta import Int32, Model
 from scheduler.api.pod_groups import POD_GROUPS
 from scheduler.api.type_names import COSCHEDULING_GANGS, KUBERNETES_GANGS, VOLCANO_GANGS
 from scheduler.simulate.inputs.ignored_groups import GROUP_ANNOTATION
@@ -16,12 +17,29 @@ if TYPE_CHECKING:
 
 _LABEL: Final = f"{COSCHEDULING_GANGS}/pod-group"
 
+
+class _Spec(Model, frozen=True, kw_only=True):
+    min_member: Int32 = 0
+
+
+class _SizedGroup(Model, frozen=True, kw_only=True):
+    """The field that the PodGroups of Coscheduling and Volcano share, under the name that Kubernetes' has."""
+
+    spec: _Spec = _Spec()
+
+    @property
+    def min_count(self) -> int:
+        return self.spec.min_member
+
+
 GROUP_KINDS: Final[dict[str, Kind[Any]]] = {
     KUBERNETES_GANGS: POD_GROUPS,
-    COSCHEDULING_GANGS: Kind(f"{COSCHEDULING_GANGS}/v1alpha1", "PodGroup", "podgroups", optional=True),
-    VOLCANO_GANGS: Kind(f"{VOLCANO_GANGS}/v1beta1", "PodGroup", "podgroups", optional=True),
+    COSCHEDULING_GANGS: Kind(
+        f"{COSCHEDULING_GANGS}/v1alpha1", "PodGroup", "podgroups", optional=True, type=_SizedGroup
+    ),
+    VOLCANO_GANGS: Kind(f"{VOLCANO_GANGS}/v1beta1", "PodGroup", "podgroups", optional=True, type=_SizedGroup),
 }
-"""The kinds of PodGroup by API group."""
+"""The kinds of PodGroup by API group. Each is read as a struct with `min_count`."""
 
 NEEDS: Final = {
     KUBERNETES_GANGS: "--feature-gates GenericWorkload=true",

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from msgspec.structs import replace
 
+from scheduler.api.decode import DecodeError
 from scheduler.api.pod_groups import POD_GROUPS
 from scheduler.api.type_names import COSCHEDULING_GANGS, KUBERNETES_GANGS, VOLCANO_GANGS
 from scheduler.assembly.configuration import all_plugins
@@ -129,7 +130,11 @@ class LocalGangs:
 
     def _start(self, api_group: str, key: Key) -> tuple[Simulation, SimulatedGangs]:
         """Return a simulation that has not run and schedules all of the input's kinds of gang, and the explainer."""
-        given = self._given
+        given, kind = self._given, GROUP_KINDS[api_group]
+        try:
+            kind.read(self._world.of(kind.resource.type).get(key))
+        except DecodeError as exc:
+            raise ManifestError(str(exc)) from exc
         members = self._schedulers[api_group].get(key, "") if api_group != VOLCANO_GANGS else ""
         gates = given.gates or self._assumed_gates()
         config = self._config(gates, members, coscheduling=self._has(COSCHEDULING_GANGS))

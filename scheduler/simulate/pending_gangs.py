@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from msgspec.structs import replace
 
-from scheduler.explain.groups import MAX_DRY_RUNS, UNSCHEDULABLE, GroupOptions, gang_explainers
+from scheduler.explain.groups import MAX_DRY_RUNS, SCHEDULED, UNSCHEDULABLE, GroupOptions, gang_explainers
 from scheduler.explain.steps import in_one_go
 from scheduler.explain.views import WhyNot
 
@@ -27,6 +27,7 @@ _MIN_DRY_RUNS: Final = 30
 _MAX_GROUPS: Final = 100
 _MAX_REPLAYED: Final = 1000
 """The most pending pods with which dry runs start from the beginning of the simulation."""
+_FITS_AT_THE_END: Final = "this is the end state: the simulation did not retry the group after its last attempt failed"
 _NO_SEARCH: Final = "too many groups wait to try changes for each: use berth explain podgroup"
 
 
@@ -106,8 +107,10 @@ def _explained(
         return None
     if final.explainer.options.dry_runs <= 0:
         return replace(view, not_tried=(*view.not_tried, _NO_SEARCH))
-    if view.result != UNSCHEDULABLE:  # It has its minimum, so the question is what would place its next member.
+    if view.result == SCHEDULED:  # It has its minimum, so the question is what would place its next member.
         return final.group(key, pods[0])
+    if view.result != UNSCHEDULABLE:
+        return replace(view, not_tried=(*view.not_tried, _FITS_AT_THE_END))
     replayed = None if first is None else first.group(key)
     if replayed is not None and replayed.result == UNSCHEDULABLE:
         return replace(replayed, phase=view.phase, queue=view.queue)

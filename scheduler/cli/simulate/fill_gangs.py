@@ -6,10 +6,9 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from scheduler.api.decode import DecodeError
 from scheduler.api.kinds import manifest_of
 from scheduler.api.objects import Pod, PriorityClass
-from scheduler.api.type_names import VOLCANO_GANGS
+from scheduler.api.type_names import KUBERNETES_GANGS, VOLCANO_GANGS
 from scheduler.simulate.gang_copies import GangCopies
 from scheduler.simulate.gang_kinds import GROUP_KINDS, NEEDS, groups_of
 from scheduler.simulate.world import key_of
@@ -43,9 +42,9 @@ def gang_in(found: Manifests, manifests: Manifests, volcano_name: str | None) ->
     stored = next((item for item in groups if key_of(item) == (namespace, name)), None)
     if stored is None:
         raise ValueError(f"its PodGroup {namespace}/{name} is neither in this file nor in the input")
-    group = manifest_of(stored)
-    is_basic = "basic" in ((group.get("spec") or {}).get("schedulingPolicy") or {})
-    return None if is_basic and stored not in found.objects else GangCopies(api, group, pods, workloads)
+    if api == KUBERNETES_GANGS and not GROUP_KINDS[api].read(stored).is_gang and stored not in found.objects:
+        return None  # The copies join the input's basic group.
+    return GangCopies(api, manifest_of(stored), pods, workloads)
 
 
 def _volcano_gang(
@@ -67,11 +66,8 @@ def _volcano_gang(
         group = group_for(members[0], workloads[0].annotations if workloads else {})
         group["metadata"] = dict(zip(("namespace", "name"), key_of(members[0]), strict=True))
         return GangCopies(VOLCANO_GANGS, group, members, ())
-    try:
-        job = read_job(jobs[0])
-        priorities = {one.metadata.name: one.value for one in manifests.objects if isinstance(one, PriorityClass)}
-        group = msgspec.json.decode(msgspec.json.encode(job_group(job, job.metadata.name, priorities)))
-        pods = [pod for task in job.spec.tasks for pod in task_pods(job, task, job.metadata.name)]
-    except DecodeError as exc:
-        raise ValueError(str(exc)) from exc
+    job = read_job(jobs[0])
+    priorities = {one.metadata.name: one.value for one in manifests.objects if isinstance(one, PriorityClass)}
+    group = msgspec.json.decode(msgspec.json.encode(job_group(job, job.metadata.name, priorities)))
+    pods = [pod for task in job.spec.tasks for pod in task_pods(job, task, job.metadata.name)]
     return GangCopies(VOLCANO_GANGS, group, pods, ())

@@ -34,7 +34,8 @@ class Trial:
 
     domain: str | None = None
     size: int = 0
-    """The number of nodes in the domain."""
+    example: str = ""
+    """The number of nodes in the domain, and one of them."""
     nodes: dict[str, str] = field(default_factory=dict)
     failures: dict[str, str] = field(default_factory=dict)
     victims: list[PodInfo] = field(default_factory=list)

@@ -43,7 +43,7 @@ class _DrySearch(GroupSearch):
         entries = [QueuedPod(pod=pod, timestamp=0.0) for pod in gang.pending]
         super().__init__(scheduler, dry.profiles.of(gang.pending[0]), gang.group, entries, placements=True)
         self._dry, self._random, self._algorithm = dry, dry.random, dry.algorithm
-        self._near = [scheduler.state.nodes.rows[name] for name in near]
+        self._near = [scheduler.state.nodes.rows[name] for name in near if name in scheduler.state.nodes]
 
     def results(self) -> list[tuple[Placement, Result]]:
         """Return each placement's result: the chosen one first, then by the members that fit. Raises PluginError."""
@@ -119,13 +119,25 @@ class KubernetesExplainer(QueuedExplainer):
     def _place(self, gang: QueuedGang, dry: DryRun, near: Collection[str]) -> tuple[list[Trial], Sequence[Blocker]]:
         search = _DrySearch(self._scheduler, gang, dry, near)
         results = search.results()
-        trials = [_trial(gang, placement, result) for placement, result in results]
+        trials = [self._trial(gang, placement, result) for placement, result in results]
         if trials and not trials[0].complete:
             search.cycles = [each.cycle for each in results[0][1].tried]
             trials = self._with_preemption(gang, search, dry) or trials
         if not trials and not near:
             return [], [Blocker(sentence=f"no node has the label {gang.topology_key}", limit="topology")]
         return trials, ()
+
+    def _trial(self, gang: QueuedGang, placement: Placement, result: Result) -> Trial:
+        trial = Trial(complete=result.status is None)
+        if placement.nodes is not None:
+            trial.domain, trial.size = placement.name, int(placement.nodes.sum())
+            trial.example = self._state.nodes.name(int(placement.nodes.argmax()))
+        for pod, tried in zip(gang.pending, result.tried, strict=True):
+            if tried.failure is None:
+                trial.nodes[pod.uid] = tried.node
+            else:
+                trial.failures[pod.uid] = tried.failure.message
+        return trial
 
     def _with_preemption(self, gang: QueuedGang, search: _DrySearch, dry: DryRun) -> list[Trial]:
         for plugin in dry.profiles.of(gang.pending[0]).pod_group_post_filter:
@@ -167,18 +179,6 @@ class KubernetesExplainer(QueuedExplainer):
             text = f"recreating the PodGroup without its topology constraint on {gang.topology_key}"
             change = Change(text, {"topologyKey": gang.topology_key}, with_spec(scheduling_constraints=None))
             yield Candidate.fixed("dropTopology", change)
-
-
-def _trial(gang: QueuedGang, placement: Placement, result: Result) -> Trial:
-    trial = Trial(complete=result.status is None)
-    if placement.nodes is not None:
-        trial.domain, trial.size = placement.name, int(placement.nodes.sum())
-    for pod, tried in zip(gang.pending, result.tried, strict=True):
-        if tried.failure is None:
-            trial.nodes[pod.uid] = tried.node
-        else:
-            trial.failures[pod.uid] = tried.failure.message
-    return trial
 
 
 def _policy(min_count: int) -> SchedulingPolicy:

@@ -7,7 +7,7 @@ import dataclasses
 import time
 from contextlib import ExitStack, contextmanager
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 from msgspec.structs import replace
 
@@ -34,6 +34,9 @@ if TYPE_CHECKING:
     from scheduler.explain.views import Evaluation
     from scheduler.gangs.explain.changes import Candidate, Change
     from scheduler.gangs.explain.dry_run import Trial
+
+_MAX_DOMAINS: Final = 16
+"""A change is tried in this many of the best topology domains, and in those of the nodes that it edits or adds."""
 
 
 class QueuedExplainer(CompetingGangs):
@@ -93,9 +96,9 @@ class QueuedExplainer(CompetingGangs):
         start, outcome = time.monotonic(), self.dry_run(key)
         if outcome is None:
             return None
-        seconds, view = time.monotonic() - start, self._describe(outcome, None)
+        view = self._describe(outcome, None)
         if advise and view.result == UNSCHEDULABLE:
-            return (yield from self._advise(view, outcome, None, start - 2 * seconds))
+            return (yield from self._advise(view, outcome, None, start))
         return view
 
     def evaluate(self, pod: PodInfo) -> Steps[Evaluation]:
@@ -103,9 +106,9 @@ class QueuedExplainer(CompetingGangs):
         start, outcome = time.monotonic(), self.dry_run(self.group_of(pod))
         if outcome is None:
             return self._evaluation(pod, (UNSCHEDULABLE, "", "is no longer pending"), None)
-        seconds, view = time.monotonic() - start, self._describe(outcome, pod)
+        view = self._describe(outcome, pod)
         if not outcome.places(pod):
-            view = yield from self._advise(replace(view, member=pod.key), outcome, pod, start - 2 * seconds)
+            view = yield from self._advise(replace(view, member=pod.key), outcome, pod, start)
         return self._evaluation(pod, outcome.prospect(pod), view)
 
     def attempt(self, key: str, dry: DryRun) -> tuple[Sequence[PodInfo], Trial | None]:
@@ -116,8 +119,10 @@ class QueuedExplainer(CompetingGangs):
             return (), None
         return outcome.gang.pending, outcome.best if outcome.binds else None
 
-    def dry_run(self, key: str, changes: Sequence[Change] = (), seed: int = 0) -> GangOutcome | None:
-        """Return the gang's outcome after the changes, or None if the gang or an edited node is gone."""
+    def dry_run(
+        self, key: str, changes: Sequence[Change] = (), seed: int = 0, near: Collection[str] = ()
+    ) -> GangOutcome | None:
+        """Return the gang's outcome after the changes, or None if the gang or an edited node is gone. See `_place`."""
         try:
             group = self._pod_group(key)
             gang = self._gang(key, group)
@@ -126,17 +131,20 @@ class QueuedExplainer(CompetingGangs):
             if group is None and changes and not any(change.creates for change in changes):  # deleted meanwhile
                 return None
             with changed_cluster(self._state, changes) as possible:
-                return self._changed_outcome(key, changed_group(group, changes), changes, seed) if possible else None
+                if not possible:
+                    return None
+                return self._changed_outcome(self._gang(key, changed_group(group, changes)), changes, seed, near)
         except PluginError as exc:
             return GangOutcome(self._gang(key, None), (), [Blocker(sentence=str(exc), limit="error")])
 
-    def _changed_outcome(self, key: str, group: Any | None, changes: Sequence[Change], seed: int) -> GangOutcome:
-        gang = self._gang(key, group)
+    def _changed_outcome(
+        self, gang: QueuedGang, changes: Sequence[Change], seed: int, near: Collection[str]
+    ) -> GangOutcome:
         gang = dataclasses.replace(gang, pending=[changed_member(pod, changes, self._state) for pod in gang.pending])
         members = [*gang.pending, *gang.holding]
         with self.competitors.placed(seed, members, changed=bool(changes)) as ahead:
             dry = DryRun(self._scheduler, self.competitors.profiles, seed)
-            outcome = self._outcome(gang, dry, () if ahead else _edited_nodes(changes))
+            outcome = self._outcome(gang, dry, near)
         outcome.ahead = ahead
         return outcome
 
@@ -193,7 +201,11 @@ class QueuedExplainer(CompetingGangs):
     ) -> Steps[GroupExplanation]:
         if any(blocker.limit == "error" for blocker in outcome.blockers):
             return view
-        view = yield from _Search(self, outcome, member, start + self.options.seconds).advise(view, self.confirm)
+        # The last dry run and the final control may both end after the deadline.
+        reserve = 2 * (time.monotonic() - start) * _MAX_DOMAINS / max(len(outcome.trials), _MAX_DOMAINS)
+        view = yield from _Search(self, outcome, member, start + self.options.seconds - reserve).advise(
+            view, self.confirm
+        )
         return replace(view, not_tried=(*view.not_tried, CUT_SHORT)) if self.competitors.cut_short else view
 
     def candidates(self, outcome: GangOutcome, member: PodInfo | None, errors: dict[str, str]) -> list[Candidate]:
@@ -207,7 +219,8 @@ class QueuedExplainer(CompetingGangs):
         profile = self.competitors.profiles.of(misfit.pod)
         for one in (misfit, *elsewhere):
             found += misfit_candidates(one, self._state, profile, errors)
-        return found
+        # If time runs out, a change that starts the whole gang is worth more than a lower minimum.
+        return sorted(found, key=lambda one: one.kind.startswith("lowerMin"))
 
 
 class _Search(ChangeSearch[GangOutcome]):
@@ -221,7 +234,12 @@ class _Search(ChangeSearch[GangOutcome]):
         self._member = member
 
     def _dry_run(self, changes: Sequence[Change], seed: int) -> GangOutcome | None:
-        return self._explainer.dry_run(self._baseline.gang.key, changes, seed)
+        trials, near = self._baseline.trials, []
+        if len(trials) > _MAX_DOMAINS:  # A gang that fits in one of these domains is admitted.
+            edits = [one for change in changes for one in change.cluster]
+            near = [name for one in edits for name in (*one.nodes, *(node.metadata.name for node in one.new))]
+            near += [trial.example for trial in trials[:_MAX_DOMAINS]]
+        return self._explainer.dry_run(self._baseline.gang.key, changes, seed, near)
 
     def _candidates(self, outcome: GangOutcome) -> list[Candidate]:
         return self._explainer.candidates(outcome, self._member, self.notes)
@@ -245,11 +263,3 @@ def too_few_members(gang: QueuedGang, existing: int) -> Iterator[Blocker]:
     if existing < gang.needed:
         sentence = f"it needs {count(gang.needed, 'member')}, and has {count(existing, 'pod')}"
         yield Blocker(sentence=sentence, limit="members")
-
-
-def _edited_nodes(changes: Sequence[Change]) -> list[str]:
-    """Return the edited and added nodes, or none if the changes affect more than these nodes."""
-    edits = [one for change in changes for one in change.cluster]
-    if any(change.group for change in changes) or any(one.pod or not (one.nodes or one.new) for one in edits):
-        return []
-    return [name for one in edits for name in (*one.nodes, *(node.metadata.name for node in one.new))]

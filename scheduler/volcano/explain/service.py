@@ -26,17 +26,17 @@ class GroupService:
         assert runner is not None
         self.runner = runner
         self.pods = GroupPods(scheduler.state, runner, clock)
-        self._lock = scheduler.lock
+        self._scheduler = scheduler
         self._explainer = GroupExplainer(scheduler, runner, clock, groups.LIVE_SECONDS)
 
     async def queues(self) -> QueueList:
         """Return all queues."""
-        return await exclusively(self._lock, self._explainer.queues)
+        return await exclusively(self._scheduler.lock, self._explainer.queues)
 
     async def group(self, key: str) -> GroupExplanation | None:
         """Explain the group namespace/name, or return None if it is unknown."""
-        return await with_lock(self._lock, self._explainer.group(key))
+        return await with_lock(self._scheduler, self._explainer.group(key))
 
     async def evaluate(self, pod: PodInfo) -> Evaluation:
         """Explain one of the profile's pods."""
-        return await with_lock(self._lock, self._explainer.evaluate(pod))
+        return await with_lock(self._scheduler, self._explainer.evaluate(pod))

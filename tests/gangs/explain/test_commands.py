@@ -63,7 +63,7 @@ def test_settings_that_lack_the_kind_are_an_error(berth):
 def test_groups_of_two_kinds_with_one_name_need_the_api_group(berth):
     other = [pod_group(COSCHEDULING, "g", 1), member(COSCHEDULING, "g", "other")]
     path = berth.file([*NODES, *gang(KUBERNETES, "g", 9), *other])
-    assert berth.run("explain", "pg", "g", "-f", path) == 2
+    assert berth.run("explain", "pg", "g", "-f", path) == 1
     assert "in each of scheduling.k8s.io and scheduling.x-k8s.io: name the kind" in berth.err
     assert berth.json("explain", f"podgroups.{KUBERNETES}", "g", "-f", path)["result"] == "Unschedulable"
     assert berth.json("explain", f"pg.{COSCHEDULING}/g", "-f", path)["result"] == "Admitted"
@@ -249,3 +249,30 @@ def test_a_claim_template_is_changed_for_all_members(berth, kind):
     members = gang(kind, "g", 3, resourceClaims=[{"name": "gpu", "resourceClaimTemplateName": "one"}])
     view = berth.explain([node("n0", 8), device_class(), two, gpus, *members])
     assert (view["fit"], helps(view)["fewerDevices"]["count"], helps(view)["addNode"]["count"]) == (1, "1", "2")
+
+
+@every_kind
+def test_an_invalid_pod_group_is_an_input_error(berth, kind):
+    invalid = gang(kind, "g", 2)
+    invalid[0]["spec"] = {"minMember": "x", "schedulingPolicy": 3}
+    assert berth.run("explain", "pg", "g", "-f", berth.file([*NODES, *invalid])) == 1
+    assert "PodGroup default/g is invalid" in berth.err
+    assert berth.run("simulate", "-f", berth.file(NODES), "--fill", berth.file(invalid, "g.json"), *FLAGS[kind]) == 2
+    assert "PodGroup default/g is invalid" in berth.err
+
+
+def test_many_waiting_gangs_are_described_although_not_all_get_advice(berth, monkeypatch):
+    monkeypatch.setattr("scheduler.simulate.pending_gangs._WORK_BUDGET", 0)
+    gangs = [one for index in range(31) for one in gang(KUBERNETES, f"g{index:02}", 3, cpu=2)]
+    first, *_, last = views = berth.simulate(KUBERNETES, [*NODES, *gangs])["podGroups"]
+    assert (len(views), bool(helps(first)), helps(last), last["fit"]) == (30, True, {}, 2)
+    assert "too many groups wait" in last["notTried"][0]
+    assert "Too many groups wait to explain default/g30" in berth.err
+
+
+def test_among_many_domains_a_change_is_tried_where_it_applies(berth):
+    nodes = [node(f"n{index}", 1, f"r{index}") for index in range(20)]
+    closed = [node(name, 1, "z", unschedulable=True) for name in ("z0", "z1")]
+    view = berth.explain([*nodes, *closed, *gang(KUBERNETES, "g", 2, in_one_rack=True)])
+    assert (view["domainCount"], len(view["domains"])) == (21, 5)
+    assert (helps(view)["uncordon"], helps(view)["lowerMinCount"]) == ({"nodes": "z0,z1"}, {"minCount": "1"})

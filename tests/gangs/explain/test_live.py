@@ -7,6 +7,8 @@ import pytest
 from scheduler.app.explain_backend import LiveDecisions
 from scheduler.cycle.rivals.yielding import Yielding
 from scheduler.explain.evaluate import Evaluator
+from scheduler.explain.groups import gang_explainers
+from scheduler.explain.steps import with_lock
 from scheduler.server.explain import ExplainError
 from scheduler.server.redaction import redacted
 from tests.contrib.coscheduling import rig as coscheduling
@@ -124,15 +126,22 @@ async def test_a_suspended_dry_run_defers_events_and_is_undone(monkeypatch, canc
     assert (sorted(rig.state.nodes.rows), len(rig.state.pods)) == (["a", "b", "late"], 0)
 
 
-async def test_pods_are_scheduled_during_the_search():
+async def test_a_backlog_is_scheduled_between_two_dry_runs(monkeypatch):
+    for name in ("_PAUSE_FACTOR", "_MAX_PAUSE"):
+        monkeypatch.setattr(f"scheduler.explain.steps.{name}", 1e12)
+    monkeypatch.setattr("scheduler.cycle.scheduler.TIME_SLICE", 0)
     rig = await waiting_in_racks()
+    waiting = []
+
+    def steps():
+        rig.put(*(plain(f"small{index}").cpu("0") for index in range(20)))
+        yield
+        waiting.append(rig.queue.counts()["active"])
+        return (yield from gang_explainers(rig.scheduler)[0].group("default/train"))
+
     loop = asyncio.create_task(rig.scheduler.run())
-    request = asyncio.create_task(api_of(rig).pod_group("default", "train"))
-    rig.put(plain("small").cpu("0"))
-    while "small" not in rig.bound():
-        assert not request.done()
-        await asyncio.sleep(0)
-    assert (await request).helps
+    assert (await with_lock(rig.scheduler, steps())).helps
+    assert (waiting, len(rig.bound())) == ([0], 20)
     rig.scheduler.stop()
     await loop
 
