@@ -276,3 +276,10 @@ def test_among_many_domains_a_change_is_tried_where_it_applies(berth):
     view = berth.explain([*nodes, *closed, *gang(KUBERNETES, "g", 2, in_one_rack=True)])
     assert (view["domainCount"], len(view["domains"])) == (21, 5)
     assert (helps(view)["uncordon"], helps(view)["lowerMinCount"]) == ({"nodes": "z0,z1"}, {"minCount": "1"})
+
+
+def test_a_gang_that_fits_only_after_its_last_attempt_is_marked(berth):
+    low = [pod(f"low-{name}", 3, nodeName=name, priority=-1) for name in ("n0", "n1")]
+    members = gang(COSCHEDULING, "g", 3, cpu=2)[1:]
+    (view,) = berth.simulate(COSCHEDULING, [*NODES, *low, pod_group(COSCHEDULING, "g", 2), *members])["podGroups"]
+    assert (view["result"], "did not retry" in view["notTried"][0]) == ("Admitted", True)
