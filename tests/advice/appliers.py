@@ -207,10 +207,6 @@ def _free_storage(case: Case, step: Step) -> None:
     case.cluster.append(storage_capacity(step.node, step.change["free"]))
 
 
-def _set_binding_mode(case: Case, step: Step) -> None:
-    case.get("StorageClass", step.change["storageClass"])["volumeBindingMode"] = step.change["volumeBindingMode"]
-
-
 APPLIERS: dict[str, Applier] = {
     "lowerRequests": of_spec(_lower_requests),
     "tolerate": of_spec(lambda spec, change: spec.setdefault("tolerations", []).extend(_taints(change["taints"]))),
@@ -249,8 +245,6 @@ APPLIERS: dict[str, Applier] = {
     "dropDeviceConstraint": _drop_constraint,
     "deleteDeviceTaintRule": lambda case, step: case.remove(case.get("DeviceTaintRule", step.change["rule"])),
     "createClaim": _create_claim,
-    "bindClaim": _bind_claim,
     "smallerClaim": _shrink_claim,
     "freeStorage": _free_storage,
-    "waitForFirstConsumer": _set_binding_mode,
 }
