@@ -27,7 +27,7 @@ _MIN_DRY_RUNS: Final = 30
 _MAX_GROUPS: Final = 100
 _MAX_REPLAYED: Final = 1000
 """The most pending pods with which dry runs start from the beginning of the simulation."""
-_FITS_AT_THE_END: Final = "this is the end state: the simulation did not retry the group after its last attempt failed"
+_FITS_AT_THE_END: Final = "this is the end state: the simulation did not retry the group after its last rejection"
 _NO_SEARCH: Final = "too many groups wait to try changes for each: use berth explain podgroup"
 
 
