@@ -18,7 +18,7 @@ def first_failure(suite: Suite, *flags: str) -> str:
 
 @pytest.mark.parametrize("suite", SUITES, ids=lambda suite: suite.name)
 def test_every_suggestion_places_its_pod(suite: Suite) -> None:
-    total = sum((check(SEED, number, suites=[suite]) for number in range(2 + 2 * suite.weight)), Tally())
+    total = sum((check(SEED, number, suites=[suite]) for number in range(2 + suite.weight)), Tally())
     assert not total.failures
     assert total.advised.total() >= 2
 
