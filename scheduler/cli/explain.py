@@ -186,7 +186,7 @@ async def _best_explanation(
     if pod is None:
         raise ReachError(f"the cluster has no pod {pod_namespace}/{name}: set its namespace with -n NAMESPACE")
     if problem is not None:
-        remote.announce_local(problem)
+        groups.announce_local(problem)
     return await _evaluate_or_report(namespace, pod, answer if answer is not None and answer.scheduler else None)
 
 

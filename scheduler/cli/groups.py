@@ -62,6 +62,11 @@ def run(command: Coroutine[None, None, int]) -> int:
         return complain(exc, code=FAILED)
 
 
+def announce_local(problem: object) -> None:
+    """Print why the scheduler's answer is replaced by a local evaluation."""
+    print(f"{escape_message(str(problem))}\n{LOCAL_NOTICE}", file=sys.stderr)
+
+
 def uses_cluster(flags: argparse.Namespace) -> bool:
     """Return whether the command needs a kubeconfig."""
     return bool(flags.from_cluster or not flags.filename)
@@ -113,7 +118,7 @@ async def _query_or_evaluate(
                 raise ReachError(f"{str(exc).rpartition(': ')[0]}: {_QUALIFY}") from exc
             if isinstance(exc, RefusedError) and exc.code not in ("noVolcano", "unknownPodGroup"):
                 raise
-            print(f"{escape_message(str(exc))}\n{LOCAL_NOTICE}", file=sys.stderr)
+            announce_local(exc)
     return await local()
 
 

@@ -108,7 +108,7 @@ async def _pending(namespace: argparse.Namespace) -> int:
             raise ReachError(f"{problem}\n{exc}" if problem else str(exc)) from exc
         view, pods = replace(view, incomplete=f"Other schedulers' pods are not listed: {exc}"), []
     if problem is not None:
-        remote.announce_local(problem)
+        groups.announce_local(problem)
     if others := [pod for pod in pods if pod.spec.scheduler_name not in profiles]:
         view = await _with_others(namespace, local, view, others)
     return groups.print_view(namespace, view, lambda view: waiting(view, wide=namespace.output == "wide"))

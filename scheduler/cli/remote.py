@@ -112,13 +112,6 @@ def may_go_without(namespace: argparse.Namespace, problem: ReachError) -> bool:
     return isinstance(problem, ForbiddenError) or not (namespace.server or isinstance(problem, RefusedError))
 
 
-def announce_local(problem: ReachError) -> None:
-    """Print why the scheduler was not asked."""
-    for line in str(problem).splitlines():
-        note(line)
-    note("Evaluating locally instead, from the objects you can read.")
-
-
 def warn_not_evaluated(problem: object) -> None:
     """Print why a local evaluation is impossible."""
     for line in str(problem).splitlines():

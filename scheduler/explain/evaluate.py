@@ -13,7 +13,7 @@ from scheduler.cycle import outcome
 from scheduler.cycle.algorithm import Algorithm, FitError, NoNodesError
 from scheduler.cycle.failure import after_fit_error
 from scheduler.explain.decision_view import GATED, SCHEDULED, UNSCHEDULABLE, of_decision
-from scheduler.explain.groups import GroupOptions, gang_explainers
+from scheduler.explain.groups import GroupOptions, gang_explainers, member_reasons
 from scheduler.explain.places import ALONE
 from scheduler.explain.preemption import preemption
 from scheduler.explain.steps import in_one_go, in_turns, with_lock
@@ -84,7 +84,7 @@ class Evaluator:
         A gang's pending member is explained through its gang, because a node for it alone is of no use.
         """
         if (gangs := self._gang_explainer(pod)) is not None:
-            return (yield from gangs.evaluate(pod))
+            return self.with_pod_fields((yield from gangs.evaluate(pod)), pod, profile)
         evaluation = self.evaluate(pod, profile)
         result = evaluation.decision.summary.result
         may_wait = bool((profile or self.profile_for(pod)).permit)
@@ -107,6 +107,17 @@ class Evaluator:
         if self._gang_explainer(pod) is not None:  # Its steps are long, and suspend with a trial applied.
             return await with_lock(self._scheduler, self.steps(pod, profile))
         return await in_turns(self.steps(pod, profile))
+
+    def with_pod_fields(self, member: Evaluation, pod: PodInfo, profile: Profile | None = None) -> Evaluation:
+        """Add the fields of an ordinary pod's evaluation to a member's, for clients that do not read `group`."""
+        if member.group is None or pod.scheduler_name not in self._scheduler.profiles:
+            return member
+        alone, summary = self.evaluate(pod, profile), member.decision.summary
+        decision = replace(alone.decision, summary=replace(summary, nodes=alone.decision.summary.nodes))
+        if summary.result == SCHEDULED:
+            return replace(member, decision=decision)
+        reasons = replace(member_reasons(member.group, pod.key), rejected=decision.rejected)
+        return replace(member, decision=decision, why_not=reasons)
 
     def _gang_explainer(self, pod: PodInfo) -> GangExplainer | None:
         return next((one for one in gang_explainers(self._scheduler, self._groups) if one.explains(pod)), None)

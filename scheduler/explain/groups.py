@@ -8,8 +8,10 @@ import time
 from pkgutil import resolve_name
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
+from msgspec.structs import asdict
+
 from scheduler.api.times import format_time
-from scheduler.explain.views import Decision, Evaluation, Summary
+from scheduler.explain.views import Decision, Evaluation, Help, Summary, WhyNot
 from scheduler.framework.explain.wording import listed
 
 if TYPE_CHECKING:
@@ -137,3 +139,15 @@ def owner_of(explainers: Iterable[GangExplainer], key: str, api_group: str = "")
 def group_of(explainers: Iterable[GangExplainer], pod: PodInfo) -> tuple[str, str]:
     """Return the namespace/name and the API group of a pod's PodGroup, or two empty strings."""
     return next(((key, one.api_group) for one in explainers if (key := one.group_of(pod))), ("", ""))
+
+
+def member_reasons(view: GroupExplanation, pod: str) -> WhyNot:
+    """Return a group's explanation in the form of a pending member's, with the changes that place that member."""
+    needs_all = sum(members.count for members in view.members) <= view.min_member
+    helps = (
+        Help(opens=0, **asdict(one))
+        for one in view.helps
+        if view.member == pod or (not view.member and needs_all and "lowerMin" not in one.kind)
+    )
+    sentence = "; ".join([f"PodGroup {view.sentence}", *(blocker.sentence for blocker in view.blockers)])
+    return WhyNot(sentence=sentence, facts=view.facts, helps=tuple(helps), tried=view.tried, not_tried=view.not_tried)

@@ -14,6 +14,7 @@ from scheduler.assembly.configuration import all_plugins
 from scheduler.assembly.errors import ManifestError
 from scheduler.config.features import FeatureGates
 from scheduler.config.load import load_config
+from scheduler.explain.evaluate import Evaluator
 from scheduler.explain.explanation import SIMULATED, explain
 from scheduler.explain.groups import AmbiguousGroupError, GroupOptions
 from scheduler.explain.pod_view import pod_view
@@ -120,6 +121,7 @@ class LocalGangs:
                 info = simulation.scheduler.unscheduled.find(namespace, name)
                 if info is not None and gangs.explainer.explains(info):
                     evaluation = in_one_go(gangs.explainer.evaluate(info))
+                    evaluation = Evaluator(simulation.scheduler).with_pod_fields(evaluation, info)
                     # The pod's queue history comes from this simulation, not from the real cluster, so drop it.
                     view = replace(
                         pod_view(simulation.scheduler, None, namespace, name), history=(), added="", queue=""

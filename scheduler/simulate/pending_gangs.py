@@ -7,9 +7,15 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from msgspec.structs import replace
 
-from scheduler.explain.groups import MAX_DRY_RUNS, SCHEDULED, UNSCHEDULABLE, GroupOptions, gang_explainers
+from scheduler.explain.groups import (
+    MAX_DRY_RUNS,
+    SCHEDULED,
+    UNSCHEDULABLE,
+    GroupOptions,
+    gang_explainers,
+    member_reasons,
+)
 from scheduler.explain.steps import in_one_go
-from scheduler.explain.views import WhyNot
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -122,5 +128,4 @@ def _with_group(decision: PodDecision, key: str, view: GroupExplanation | None) 
         return decision
     if view is None:
         return replace(decision, pod_group=key)
-    sentence = "; ".join([f"PodGroup {view.sentence}", *(blocker.sentence for blocker in view.blockers)])
-    return replace(decision, pod_group=key, why_not=WhyNot(sentence=sentence))
+    return replace(decision, pod_group=key, why_not=member_reasons(view, decision.pod))

@@ -95,9 +95,9 @@ class Step(NamedTuple):
 
 
 def pod_advice(case: Case, output: Json) -> Iterator[Advice]:
-    """Yield the explanation of each pending pod."""
+    """Yield the explanation of each pending pod that is not in a gang."""
     for decision in output["decisions"]:
-        if "whyNot" in decision:
+        if "whyNot" in decision and "podGroup" not in decision:
             name = decision["pod"].removeprefix("default/")
             yield Advice(name, decision["whyNot"], partial(_is_placed, name, case.workload_of(name)))
 

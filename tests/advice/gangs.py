@@ -88,9 +88,11 @@ def _join(kind: str, group: str, pod: Json) -> None:
 
 
 def gang_advice(_case: Case, output: Json) -> Iterator[Advice]:
-    """Yield the explanation of each waiting gang. Its members must have no advice of their own."""
+    """Yield the explanation of each waiting gang. Its members must have no other advice."""
     for decision in output["decisions"]:
-        assert not ("podGroup" in decision and decision.get("whyNot", {}).get("helps"))
+        for one in decision.get("whyNot", {}).get("helps", ()) if "podGroup" in decision else ():
+            views = (view for view in output["podGroups"] if view["group"] == decision["podGroup"])
+            assert any(one["sentence"] == other["sentence"] for view in views for other in view.get("helps", ()))
     for view in output.get("podGroups", ()):
         name = view["group"].removeprefix("default/")
         yield Advice(f"{name}.{view['apiGroup']}", view, partial(_has_started, name, view.get("member", "")))

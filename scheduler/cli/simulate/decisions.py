@@ -11,6 +11,7 @@ from scheduler.cli.simulate.decisions_json import compact_texts, json_texts
 from scheduler.cli.simulate.findings import preamble
 from scheduler.explain.text import table, whynot
 from scheduler.explain.text.grid import Grid, Part, Styled, show
+from scheduler.explain.views import WhyNot
 from scheduler.simulate.decisions import DELETED, GATED, SCHEDULED
 
 if TYPE_CHECKING:
@@ -82,6 +83,9 @@ def print_table(decisions: Sequence[PodDecision], stream: TextIO, *, wide: bool 
     parts: list[Part] = [table.placements(rows)]
     for decision in decisions if wide else ():
         parts.append(Styled(f"\n{decision.pod}: {decision.message}", "bold"))
+        if decision.pod_group and decision.why_not is not None:  # The rest is printed once for its group.
+            parts += whynot.parts(WhyNot(sentence=decision.why_not.sentence))
+            continue
         if decision.devices:
             columns = ("CLAIM", "REQUEST", "DRIVER", "POOL", "DEVICE")
             parts.append(Grid(columns, [msgspec.structs.astuple(device) for device in decision.devices]))

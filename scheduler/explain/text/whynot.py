@@ -26,7 +26,7 @@ def parts(answer: WhyNot, *, table: bool = True) -> list[Part]:
     if answer == type(answer)(sentence=answer.sentence):  # The pod fits, and waits at Permit.
         return output
     output += [Styled(_sentence(text)) for text in answer.unmatched]
-    if answer.nearest is not None:
+    if answer.nearest is not None and not answer.sentence.endswith(answer.nearest.sentence):
         output.append(Styled(_sentence(answer.nearest.sentence)))
     output += [Styled(_sentence(item.sentence)) for item in answer.spread]
     output += [Styled(_sentence(term.sentence)) for term in answer.affinity]

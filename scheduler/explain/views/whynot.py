@@ -21,7 +21,8 @@ class Help(View, frozen=True, kw_only=True):
     """A suggested change that was verified to make the pod schedulable.
 
     - `kind`, `change`: its machine-readable name (lowerRequests, tolerate, removeTaint, addNode, ...) and details.
-    - `opens`: the number of nodes that become feasible; `nodes`: the names of some of them.
+    - `opens`: the number of nodes that become feasible; `nodes`: the names of some of them. For a gang's
+      member they are 0 and empty, and the change is one of its group's.
     - `cost`: the sort key, lower for smaller changes.
     - `commands`: the shell commands that apply it, if kubectl can.
     - `parts`: the single changes, if `kind` joins several with "+".

@@ -73,7 +73,7 @@ def test_groups_of_two_kinds_with_one_name_need_the_api_group(berth):
 
 
 @every_kind
-def test_simulate_explains_a_gang_once_and_gives_its_members_no_advice(berth, kind):
+def test_simulate_explains_a_gang_once_and_gives_its_members_the_changes_that_place_all(berth, kind):
     manifests = [*NODES, *gang(kind, "g", 3, cpu=2), pod("large", 4)]
     result = berth.simulate(kind, manifests)
     (view,) = result["podGroups"]
@@ -81,7 +81,8 @@ def test_simulate_explains_a_gang_once_and_gives_its_members_no_advice(berth, ki
     decisions = {one["pod"]: one for one in result["decisions"]}
     assert decisions.pop("default/large")["whyNot"]["helps"]
     for one in decisions.values():
-        assert (one["podGroup"], one["whyNot"]) == ("default/g", {"sentence": f"PodGroup {view['sentence']}"})
+        assert (one["podGroup"], one["whyNot"]["sentence"]) == ("default/g", f"PodGroup {view['sentence']}")
+        assert [each["kind"] for each in one["whyNot"]["helps"]] == ["lowerRequests", "addNode"]
     for output in ("table", "wide"):
         assert berth.run("simulate", "-f", berth.file(manifests), "-o", output, *FLAGS[kind]) == 0
         assert berth.out.count("adding 1 node like n0") == 1

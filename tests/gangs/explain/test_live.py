@@ -59,6 +59,9 @@ async def test_the_blocking_member_is_not_told_that_it_has_a_node():
     assert other.decision.summary.message == "default/train-0 fits on a, but waits for the rest of its group"
     assert ("lowerMinCount" in helps(other.group), "lowerMinCount" in helps(blocker.group)) == (True, False)
     assert Evaluator(rig.scheduler).evaluate(rig.queue.get("default", "train-2").pod).decision.feasible.names
+    for evaluation in (blocker, other):  # Clients that predate `group` get the same changes, and the filters' verdicts.
+        assert helps(evaluation.why_not) == helps(evaluation.group)
+        assert evaluation.decision.feasible.names
     page = api.pod("default", "train-2")
     assert (page.pod_group, page.pod_group_api) == ("default/train", "scheduling.k8s.io")
 
