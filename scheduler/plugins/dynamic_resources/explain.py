@@ -131,7 +131,10 @@ def _summary(survey: Survey, shortage: Shortage) -> str:
 def _details(shortfall: Shortfall) -> str:
     request = shortfall.request
     names: dict[str, list[str]] = {}
-    for entry, rejection in shortfall.rejected.items():
+    rejected = shortfall.rejected.items()
+    of_class = [(entry, rejection) for entry, rejection in rejected if rejection.cause is not Cause.CLASS_SELECTOR]
+    # Devices of other classes, such as a node's NICs for a GPU request, matter only if the class has none here.
+    for entry, rejection in of_class if of_class or shortfall.usable else rejected:
         names.setdefault(wording.rejection_text(request, entry, rejection), []).append(entry.device.name)
     needs = "all matching devices" if request.spec.allocation_mode == ALL else count(shortfall.needed, "device")
     reasons = [f"{listed(devices)} {'is' if len(devices) == 1 else 'are'} {text}" for text, devices in names.items()]

@@ -87,6 +87,16 @@ async def test_the_reason_is_named_and_the_suggestion_places_the_pod(case):
     assert (await cluster.placed(pod, change)).node
 
 
+@pytest.mark.parametrize(("model", "reason"), [("a100", "gpu-0 is in use"), ("t4", "gpu-0 and nic are rejected by")])
+def test_devices_of_other_classes_are_named_only_if_the_class_has_none(model, reason):
+    devices = [gpu("gpu-0", model="a100"), gpu("nic", model="other")]
+    objects = [resource_slice("n", devices), claim("old", status=allocated("n", "gpu-0")), claim("p")]
+    cluster = Cluster([node("n")], objects=[device_class(selectors=model_is(model)), *objects])
+    (fact,) = cluster.why_not(user("p")).facts
+    assert reason in fact
+    assert ("nic" in fact) == (model == "t4")
+
+
 def test_nodes_are_grouped_by_cause():
     objects = [resource_slice(name, gpus(1)) for name in "ab"] + [resource_slice("c", gpus(1), count=2)]
     objects += [claim(name, status=allocated(name, "gpu-0")) for name in "ab"]
