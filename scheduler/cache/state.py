@@ -49,6 +49,8 @@ class ClusterState:
         self.volumes = VolumeUse()
         self.members = GroupMembers()
         """The members of pod groups. Empty without the feature gate GenericWorkload."""
+        self.indexes: dict[type, Any] = {}
+        """The indexes that higher layers build on this state, by their class. They are freed with it."""
         self._assumed: dict[str, PodInfo] = {}
         self._namespaces: dict[str, Mapping[str, str]] = {}
         self.counters.namespace_labels = self._namespaces

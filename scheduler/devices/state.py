@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
-from weakref import WeakKeyDictionary
 
 from scheduler.devices import classes
 from scheduler.devices.allocator import Allocator
@@ -34,12 +33,9 @@ class Devices:
         return self.objects.get(classes.KIND, "", name)
 
 
-_BY_STATE: WeakKeyDictionary[ClusterState, Devices] = WeakKeyDictionary()
-
-
 def devices_of(state: ClusterState) -> Devices:
     """Return the indexes of a cluster state, building them on first use."""
-    devices = _BY_STATE.get(state)
+    devices: Devices | None = state.indexes.get(Devices)
     if devices is None:
-        devices = _BY_STATE[state] = Devices(state)
+        devices = state.indexes[Devices] = Devices(state)
     return devices

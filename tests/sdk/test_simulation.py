@@ -1,12 +1,14 @@
 """The public Python API."""
 
 import copy
+import gc
 import json
 from importlib.resources import files
 
 import pytest
 
 from scheduler import sdk
+from scheduler.cache.state import ClusterState
 from scheduler.config.types import API_VERSION, KIND
 from scheduler.framework.interface import POINTS
 from tests.builders import node, pod, state
@@ -20,6 +22,16 @@ DOCUMENT = {"apiVersion": API_VERSION, "kind": KIND, **CONFIG}
 def test_every_extension_point_is_exported_and_typed():
     assert {point.__name__ for point in POINTS.values()} <= set(sdk.__all__)
     assert files("scheduler").joinpath("py.typed").is_file()
+
+
+def test_a_simulation_and_its_reruns_are_freed():
+    def states():
+        gc.collect()
+        return sum(type(one) is ClusterState for one in gc.get_objects())
+
+    before = states()
+    assert sdk.simulate([NODE, POD])["default/p"].why_not.helps[0].simulated
+    assert states() <= before
 
 
 def test_paths_and_dicts_are_read_and_not_modified(tmp_path):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import gc
 from bisect import bisect_left
 from concurrent.futures import ThreadPoolExecutor
 from functools import cached_property
@@ -121,6 +122,7 @@ class Reruns:
                 self._outcomes[key] = self._run(edits)
             except (AdmissionError, ChangeError, ManifestError):
                 self._outcomes[key] = None
+            gc.collect(1)  # A simulation is full of cycles, and the command otherwise collects rarely.
         return self._outcomes[key]
 
     def _run(self, edits: Edits) -> Outcome:
