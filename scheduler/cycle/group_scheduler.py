@@ -5,6 +5,8 @@ from __future__ import annotations
 import abc
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, Protocol
 
+from scheduler.api.type_names import KUBERNETES_GANGS
+
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 
@@ -116,6 +118,29 @@ def follow_profiles(schedulers: dict[str, GroupScheduler], profiles: Iterable[Pr
         schedulers.update({one.api_group: one for one in profile.plugins.values() if isinstance(one, PermitGangs)})
 
 
+class _Adapter(GroupScheduler):
+    """Completes an object that implements only one of the two released protocols, for sessions or for queued groups."""
+
+    group_kind: ClassVar[Any] = None
+
+    def __init__(self, target: Any, *, queued: bool) -> None:
+        self.target = target
+        self._queued = queued
+        for name in ("schedule", "describe") if queued else ("set_pod", "remove_pod", "take_turn"):
+            setattr(self, name, getattr(target, name))
+
+    def set_member(self, pod: PodInfo) -> None:
+        if self.queues(pod):
+            self.target.set_member(pod)
+
+    def queues(self, pod: PodInfo) -> bool:
+        return self._queued and bool(pod.group)
+
+    @property
+    def takes_turns(self) -> bool:
+        return not self._queued
+
+
 class _Owner(Protocol):
     group_schedulers: dict[str, GroupScheduler]
 
@@ -127,10 +152,13 @@ class GroupSlot:
         self._api_group = api_group
 
     def __get__(self, owner: _Owner | None, _type: object = None) -> GroupScheduler | None:
-        return None if owner is None else owner.group_schedulers.get(self._api_group)
+        found = None if owner is None else owner.group_schedulers.get(self._api_group)
+        return found.target if isinstance(found, _Adapter) else found
 
     def __set__(self, owner: _Owner, value: GroupScheduler | None) -> None:
         if value is None:
             owner.group_schedulers.pop(self._api_group, None)
-        else:
+        elif getattr(value, "api_group", ""):
             owner.group_schedulers[self._api_group] = value
+        else:
+            owner.group_schedulers[self._api_group] = _Adapter(value, queued=self._api_group == KUBERNETES_GANGS)

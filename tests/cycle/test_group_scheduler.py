@@ -1,11 +1,13 @@
 """The three kinds of gang share one interface."""
 
+from types import SimpleNamespace
+
 from scheduler.assembly.profiles import build_profiles
 from scheduler.cycle.group_scheduler import GroupScheduler
 from scheduler.plugins.registry import IN_TREE
 from tests.contrib.coscheduling import rig as coscheduling
 from tests.cycle.group.rig import GroupRig
-from tests.gangs.rig import GangRig, machine, member, plain
+from tests.gangs.rig import GangRig, machine, member, members, plain
 
 
 def test_each_kind_is_registered_under_its_api_group():
@@ -25,6 +27,23 @@ async def test_the_defaults_leave_scheduling_alone():
     await rig.run()
     assert rig.bound() == {"p": "n"}
     assert rig.scheduler.queued_by(rig.state.info(member("g-0").build())) is None
+
+
+async def test_objects_with_only_the_released_methods_can_be_assigned():
+    rig, seen = GangRig(), []
+    cycle = rig.scheduler.pod_groups
+    queued = SimpleNamespace(set_member=cycle.set_member, schedule=cycle.schedule, describe=cycle.describe)
+    sessions = SimpleNamespace(set_pod=lambda _, info: seen.append(info.name), remove_pod=seen.append, take_turn=None)
+    rig.scheduler.pod_groups, rig.scheduler.groups = queued, sessions
+    assert (rig.scheduler.pod_groups, rig.scheduler.groups) == (queued, sessions)
+    assert [one.takes_turns for one in rig.scheduler.group_schedulers.values()] == [False, True]
+    rig.group("g", 2)
+    rig.put(machine("n", 1), *members("g", 2))
+    await rig.run()
+    assert (rig.bound(), set(seen)) == ({}, {"g-0", "g-1"})
+    rig.put(machine("m", 1))
+    await rig.retry()
+    assert set(rig.bound()) == {"g-0", "g-1"}
 
 
 def test_a_reload_adds_and_removes_a_plugins_gangs():
