@@ -101,7 +101,7 @@ def test_a_pending_pod_is_evaluated_as_kube_scheduler_did(cluster, ask):
 
 def test_a_placed_pod_names_its_scheduler(ask):
     text = ask("explain", "pod", "placed").out
-    assert f"; its scheduler is {KUBE}\n" in text
+    assert f"\nIts scheduler is {KUBE}.\n" in text
     assert f"Assuming that {KUBE} uses {DEFAULT_PROFILE}." in text
 
 

@@ -107,7 +107,7 @@ def _owner_parts(explanation: PodExplanation) -> list[Part]:
     """Render the state of a pod whose own scheduler was not asked, and what that scheduler reports."""
     pod, name = explanation.pod, explanation.scheduler
     if pod.state == _SCHEDULED:
-        return [Styled(f"{pod.pod} is on {pod.node}; its scheduler is {name}", "bold")]
+        return [Styled(describe_state(pod, explanation.time), "bold"), Styled(f"Its scheduler is {name}.")]
     since = f", for {age(pod.created, explanation.time)}" if pod.created else ""
     report = f"Its status says: {explanation.reported}" if explanation.reported else f"{name} has reported nothing."
     return [Styled(f"{pod.pod} is pending{since}; its scheduler is {name}", "bold"), Styled(report)]
