@@ -80,6 +80,8 @@ EVENT_RACE = (
 _BACKOFF = 6
 """Seconds of backoff, so that the preemptor is still in it when its victim is gone: PopFromBackoffQ is counted."""
 _QUIET = 8
+_BATCHES = 8
+"""Each pod's Sign and PreEnqueue calls are timed too, so larger batches fill kube-scheduler's buffer of 1,000 times."""
 _FLUSH = 1.0
 """Seconds between the times at which kube-scheduler takes over what it has measured."""
 _SERVER = re.compile(r"127\.0\.0\.1:\d+")
@@ -123,9 +125,9 @@ def work(cluster: ControlPlane, proxy: FaultyApiServer, space: str) -> None:
     small: dict[str, Any] = {"nodeSelector": {"example.com/small": space}, "cpu": "800m"}
     api.create_all([make("failing"), make("gated", schedulingGates=GATES), make("cheap", **small)])
     web, large = [f"web-{number}" for number in range(120)], [f"large-{number}" for number in range(105)]
-    for batch in range(3):
-        api.create_all(make(name, cpu="1m") for name in web[batch::3])
-        api.create_all(make(name, cpu="100") for name in large[batch::3])
+    for batch in range(_BATCHES):
+        api.create_all(make(name, cpu="1m") for name in web[batch::_BATCHES])
+        api.create_all(make(name, cpu="100") for name in large[batch::_BATCHES])
         time.sleep(_FLUSH)
     wait_until("the volume is available", lambda: phase(cluster, space) == "Available")
     data = {"name": "data", "persistentVolumeClaim": {"claimName": "data"}}
