@@ -64,8 +64,9 @@ async def evaluate_pending(
 ) -> tuple[PendingGroup, ...]:
     """Return the groups with a local evaluation of each, or unchanged if that is impossible. Raises ConfigError."""
     # Volcano's queues and sessions decide about its pods, so an ordinary profile would name the wrong causes.
-    skipped = () if _has_profile(local, VOLCANO) else tuple(group for group in pending if group.profile == VOLCANO)
-    if not (wanted := [group for group in pending if group not in skipped]):
+    excluded = () if _has_profile(local, VOLCANO) else (VOLCANO,)
+    skipped = tuple(group for group in pending if group.profile in excluded)
+    if not (wanted := [group for group in pending if group.profile not in excluded]):
         return skipped
     try:
         cluster = LocalCluster(await _read(flags, local), {group.profile for group in wanted}, *local)

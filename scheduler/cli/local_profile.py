@@ -43,10 +43,10 @@ def load(flags: argparse.Namespace) -> LocalConfig:
     from scheduler.config.load import load_config
     from scheduler.simulate.inputs.files import read_text
 
-    gates, warnings = supported_gates(getattr(flags, "feature_gates", ()))
+    gates, warnings = supported_gates(flags.feature_gates)
     for warning in warnings:
         warn(warning)
-    if not (path := getattr(flags, "config", "")):
+    if not (path := flags.config):
         return LocalConfig(None, gates, "")
     config = load_config(read_text(path), source=path, known_plugins=all_plugins(), feature_gates=gates)
     return LocalConfig(config, gates, path)

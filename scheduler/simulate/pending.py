@@ -61,8 +61,10 @@ def with_reasons(
     limit = min(_MAX_EXPLANATIONS, max(_MIN_EXPLANATIONS, _WORK_BUDGET // max(len(scheduler.state.nodes), 1)))
     decisions = list(decisions)
     classes: dict[Hashable, list[PodInfo]] = {}
+    explainers = gang_explainers(scheduler)
     for pod in filter(None, (_pending(scheduler, decision) for decision in decisions)):
-        classes.setdefault(_equivalence_key(scheduler, pod), []).append(pod)
+        if not any(gangs.explains(pod) for gangs in explainers):  # Members are explained in `pending_gangs`.
+            classes.setdefault(_equivalence_key(scheduler, pod), []).append(pod)
 
     def explained(pod: PodInfo, alike: list[PodInfo]) -> _Explained:
         state, profile = scheduler.state, scheduler.profiles[pod.scheduler_name]
@@ -123,6 +125,4 @@ def _pending(scheduler: Scheduler, decision: PodDecision) -> PodInfo | None:
         return None
     namespace, _, name = decision.pod.partition("/")
     entry = scheduler.queue.get(namespace, name)
-    if entry is None or any(gangs.explains(entry.pod) for gangs in gang_explainers(scheduler)):
-        return None  # A node for one member is of no use: see `pending_gangs`.
-    return entry.pod
+    return None if entry is None else entry.pod

@@ -153,7 +153,7 @@ def _host_name(text: str) -> str:
 
 
 def _escaped(text: str, plain: str) -> str:
-    """Return the text as written if it is properly escaped, and otherwise escape it anew."""
+    """Return the text as written if it is properly escaped, and otherwise escape it again."""
     unescaped = _unescaped(text)
     return text if quote(text, plain + _TOLERATED) == text else quote(unescaped, plain, errors=_BYTES)
 

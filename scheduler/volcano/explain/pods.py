@@ -12,7 +12,7 @@ from scheduler.api.selectors import EVERYTHING, Selector
 from scheduler.api.times import format_time
 from scheduler.explain import places
 from scheduler.explain.groups import GATED, PIPELINED, UNSCHEDULABLE
-from scheduler.explain.pending import NOT_TRIED
+from scheduler.explain.pending import NOT_TRIED, largest_first
 from scheduler.explain.pod_view import PENDING
 from scheduler.explain.views import Decision, GroupPlacement, PendingGroup, Summary
 from scheduler.volcano.explain.explainer import UNGROUPED
@@ -84,12 +84,11 @@ class GroupPods:
             for job, pods in self._batches()
             if (matching := [pod for pod in pods if selector.matches(pod.shape.pod.metadata.labels)])
         ]
-        groups = sorted([*view.groups, *added], key=lambda group: (-group.count, group.oldest, group.example))
         queues = Counter(view.queues)
         for group in added:
             queues.update(group.queues)
         total = view.total + sum(group.count for group in added)
-        return replace(view, total=total, queues=dict(queues), groups=tuple(groups))
+        return replace(view, total=total, queues=dict(queues), groups=largest_first([*view.groups, *added]))
 
     def overview(self, view: Overview) -> Overview:
         """Add the profile and the number of its pending pods."""
