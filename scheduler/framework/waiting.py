@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from scheduler.config.duration import Duration
 from scheduler.framework.status import Status, error, unschedulable
+from scheduler.framework.timers import Timer, call_later
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterator, Mapping
@@ -38,9 +40,8 @@ class WaitingPod:
 
     def __init__(self, pod: PodInfo, waits: Mapping[str, float]) -> None:
         self.pod = pod
-        loop = asyncio.get_running_loop()
-        self._result: asyncio.Future[Status | None] = loop.create_future()
-        self._timers = {plugin: self._timer(loop, plugin, seconds) for plugin, seconds in waits.items()}
+        self._result: asyncio.Future[Status | None] = asyncio.get_running_loop().create_future()
+        self._timers = {plugin: self._timer(plugin, seconds) for plugin, seconds in waits.items()}
 
     @property
     def pending_plugins(self) -> list[str]:
@@ -91,11 +92,11 @@ class WaitingPod:
         for timer in self._timers.values():
             timer.cancel()
 
-    def _timer(self, loop: asyncio.AbstractEventLoop, plugin: str, seconds: float) -> asyncio.TimerHandle:
+    def _timer(self, plugin: str, seconds: float) -> Timer:
         seconds = min(seconds, LONGEST_WAIT)
         waited = Duration(round(seconds * 1e9))
         message = f"rejected due to timeout after waiting {waited} at plugin {plugin}"
-        return loop.call_later(seconds, self.reject, plugin, message)
+        return call_later(seconds, partial(self.reject, plugin, message))
 
 
 class WaitingPods:
