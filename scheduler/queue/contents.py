@@ -37,6 +37,11 @@ class QueueContents:
         """Pods that are being scheduled or bound."""
         return self._in_flight
 
+    @property
+    def backing_off(self) -> int:
+        """How many pods and groups are in the backoff queue."""
+        return len(self._backoff)
+
     def get(self, namespace: str, name: str) -> QueuedPod | None:
         """The entry of a pod, wherever it waits."""
         key = (namespace, name)

@@ -117,7 +117,8 @@ class Decisions:
         by_node = {nominations[entry.pod.uid]: entry for entry in reversed(members) if entry.pod.uid in nominations}
         for victim in victims:
             entry = by_node.get(victim.node_name, members[0])
-            decision = self.last[entry.name]
+            if (decision := self.last.get(entry.name)) is None:  # A replay keeps none for its own pods.
+                continue
             evicted = tuple(dict.fromkeys((*decision.victims, victim.key)))
             self.last[entry.name] = replace(decision, victims=evicted, nominated_node=nominations.get(entry.pod.uid))
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import random
 from collections import Counter
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -51,6 +52,7 @@ if TYPE_CHECKING:
     from scheduler.queue.entry import QueuedPod
     from scheduler.simulate.advice.reruns import Reruns
     from scheduler.simulate.group_report import GroupReport
+    from scheduler.simulate.loop.timeline import Timeline
 
 
 class Attempt(NamedTuple):
@@ -105,6 +107,8 @@ class Simulation:
         self._held = HeldPods(self._world, self.cluster)
         self.reruns: Reruns | None = None
         """Set it before `run` to have each suggestion verified by another simulation."""
+        self.timeline: Timeline | None = None
+        """Set it before `run` to let time pass, and pods arrive and finish."""
         self.volcano: GroupReport | None = None
         """The outcome of the Volcano profile after `run`, if there is one."""
         self.scheduler = self._assemble(
@@ -153,6 +157,8 @@ class Simulation:
         Attempted pods come first, in the order of their last attempts. `progress` receives the number of decided pods
         and the total. Raises ManifestError for an unreadable object, and AdmissionError for an invalid template.
         """
+        if (timeline := self.timeline) is not None:
+            timeline.begin(self, self._clock, self._view, self._scheduling)
         self._begin(progress)
         view, cluster, scheduling = self._view, self.cluster, self._scheduling
         replacements = Replacements(view, cluster, self._decisions)
@@ -171,7 +177,7 @@ class Simulation:
         ]
         with unlogged():
             try:
-                unsettled = await run_until_settled(steps, self._pod_count())
+                unsettled = await (run_until_settled if timeline is None else timeline.run)(steps, self._pod_count())
             finally:
                 self._kubelets.stop()
                 for extender in self.scheduler.extenders:
@@ -239,12 +245,18 @@ class Simulation:
         """Return the turns of a scheduler of groups that does not use the queue."""
         return []
 
+    def next_session(self) -> float:
+        """Return the time at which that scheduler needs a turn although nothing has changed, or infinity."""
+        return math.inf
+
     def _finish_groups(self) -> list[PodDecision]:
         """Record the results of that scheduler, and return the decisions on its pods."""
         return []
 
     def _started(self, pod: Pod) -> None:
         self._held.pod_changed(None, pod)
+        if self.timeline is not None:
+            self.timeline.started(pod)
 
     def _plugin_findings(self) -> list[Finding]:
         notes = dict.fromkeys((plugin.name, note) for plugin in self._plugins for note in plugin.simulation_notes())
@@ -257,7 +269,8 @@ class Simulation:
         return assemble(config, **options)
 
     def _decided(self, entry: QueuedPod, decision: Decision | None, failure: Failure | None, node: str) -> None:
-        self._decisions.add(entry, decision, failure, node)
+        if self.timeline is None or not self.timeline.owns(entry.pod.uid):
+            self._decisions.add(entry, decision, failure, node)
         self._attempt = Attempt(entry.pod.uid, decision, node if failure is None else "")
         if self._observe is not None:
             self._observe(entry, decision, failure, node)

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections import Counter
 from functools import cache
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from scheduler.client.errors import BindConflictError, PodGoneError
+from scheduler.client.events import EventRecorder
 from scheduler.client.memory import MemoryWriter
 
 if TYPE_CHECKING:
@@ -27,6 +28,13 @@ class ImmediateWriter(MemoryWriter):
             return False
         told(True)
         return True
+
+
+class SilentRecorder(EventRecorder):
+    """Drops events, which would otherwise accumulate with every failed attempt."""
+
+    def record(self, *_args: Any, **_fields: Any) -> None:
+        """Do nothing."""
 
 
 def tune_for_batch(scheduler: Scheduler) -> None:

@@ -83,6 +83,10 @@ def _main(namespace: argparse.Namespace) -> int:
     from scheduler.cli.simulate.variants import Setting
     from scheduler.simulate.inputs.declared import extra_kinds
 
+    if namespace.replay:
+        from scheduler.cli.simulate.replay import run_replay
+
+        return run_replay(namespace)
     check_volcano(namespace)
     check_usage(namespace)
     check_filling(namespace)

@@ -32,6 +32,7 @@ what if:
   berth simulate -f cluster.yaml --add-nodes 2=node-1 --scale deployment/web=20
   berth simulate -f cluster.yaml --without-node 'spot-*' --fail-on new-pending
   berth simulate -f cluster.yaml --fill web.yaml --at-least 20                      how many more would fit?
+  berth simulate -f nodes.yaml --replay jobs.csv --config a.yaml --config b.yaml    which packs better over time?
 
   berth simulate -f c.tar.zst --reschedule --config old.yaml --config new.yaml      which pods would land elsewhere?
   berth simulate -f c.tar.zst --reschedule --set percentageOfNodesToScore=100 --compare
@@ -75,6 +76,13 @@ def add_flags(subparsers: SubParsers) -> None:
     _add_snapshot(parser.add_argument_group("snapshots"))
     _add_changes(parser.add_argument_group("what-if changes (may be repeated; applied in order)"))
     _add_filling(parser.add_argument_group("capacity estimation"))
+    parser.add_argument_group("replay").add_argument(
+        "--replay",
+        default="",
+        metavar="FILE",
+        help="run a workload with arrivals and durations (CSV, or pod manifests with times) and report allocation, "
+        "stranded capacity and waiting times; pass any number of --config to compare them",
+    )
     _add_output(parser.add_argument_group("output"))
 
 

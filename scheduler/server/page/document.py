@@ -19,6 +19,7 @@ if TYPE_CHECKING:
 
 _ENTRY: Final = "main.js"
 _LEVEL: Final = 4
+_DARK: Final = ':root[data-theme="dark"]'
 _STYLES: Final = ("base.css", "parts.css", "views.css", "summary.css")
 # What ends a script element or starts a comment in one, whatever else is in the text (WHATWG HTML, 4.12.1.3).
 _IN_SCRIPT: Final = str.maketrans(
@@ -67,6 +68,18 @@ def report(title: str, answers: Mapping[str, str], *, notes: Sequence[str] = ())
     """
     data = {"title": title, "answers": answers, "notes": notes}
     return _document(data=msgspec.json.encode(data).decode().translate(_IN_SCRIPT), connect="'none'")
+
+
+def static_report(title: str, body: str, stylesheet: str) -> Document:
+    """Return a file without scripts, in the web UI's base style and one more. `title` and `body` are HTML."""
+    base = _asset("style/base.css")
+    dark = base[base.index(_DARK) + len(_DARK) :].partition("}")[0]
+    style = f"{base}@media (prefers-color-scheme: dark) {{ :root {dark}}} }}\n{_asset(f'style/{stylesheet}')}"
+    policy = f"default-src 'none'; style-src '{_digest(style)}'; img-src data:; base-uri 'none'; form-action 'none'"
+    head = _asset("index.html").partition("<style>")[0].replace("@@POLICY@@", policy)
+    head = head.replace("<title>", f"<title>{title} - ")
+    html = f"{head}<style>{style}</style>\n</head>\n<body>\n<main>\n{body}\n</main>\n</body>\n</html>\n"
+    return Document(html=html.encode(errors="replace"), policy=policy)
 
 
 def _document(*, data: str, connect: str) -> Document:

@@ -69,6 +69,9 @@ class Kubelets:
             return
         if not new.spec.node_name or self._stopped:
             return
+        if self._synced and new.status.phase == "Succeeded":
+            self._remove(new)
+            return
         key = new.metadata.namespace, new.metadata.name
         if not self._synced:
             if key not in self.unscheduled:

@@ -47,6 +47,9 @@ class Scheduling:
         self._scheduler, self._cluster, self._clock = scheduler, cluster, clock
         self._longest_backoff = longest_backoff
         self.on_attempt: Callable[[], None] = lambda: None
+        self.pop: Callable[[], QueuedPod | None] = scheduler.queue.pop
+        self.skips_backoff = True
+        """Whether backoff takes no time. A replay turns this off, and advances the clock itself."""
         self._attempts: dict[str, int] = {}
         """The attempts of each pod since the cluster's last change, by UID."""
         self._counted_at = self._backoff_skipped_at = -1
@@ -61,10 +64,10 @@ class Scheduling:
 
         A pod that keeps requeueing itself, like a member of an oversized gang, is set aside so that others get a turn.
         """
-        scheduler, queue = self._scheduler, self._scheduler.queue
+        scheduler = self._scheduler
         set_aside: list[QueuedPod] = []
         attempted = False
-        while (entry := queue.pop()) is not None:
+        while (entry := self.pop()) is not None:
             repeats = self._count(entry)
             if repeats and not self._is_group(entry):
                 set_aside.append(entry)
@@ -81,7 +84,11 @@ class Scheduling:
             if until():
                 break
         self._requeue(set_aside)
-        return attempted or await self._finish_bindings() or self._skip_backoff()
+        return attempted or await self._finish_bindings() or (self.skips_backoff and self._skip_backoff())
+
+    def time_passed(self) -> None:
+        """Count attempts anew, because a pod may be retried later although the cluster is unchanged."""
+        self._counted_at = -1
 
     async def time_out(self) -> bool:
         """Reject the pods that wait at Permit, once nothing is left that could allow them. Return whether any did."""

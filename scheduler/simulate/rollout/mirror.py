@@ -5,6 +5,8 @@ from __future__ import annotations
 import time
 from typing import TYPE_CHECKING, Any, Final
 
+from msgspec.structs import replace
+
 from scheduler.api.objects import PersistentVolume, PersistentVolumeClaim, Pod, ResourceClaim
 from scheduler.client.kinds import resource as resource_for
 from scheduler.client.memory import MemoryCluster
@@ -13,6 +15,7 @@ from scheduler.simulate.world import key_of
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
 
+    from scheduler.client.kinds import T
     from scheduler.simulate.world import Key, World
 
 _SCHEDULER_WRITES: Final = (Pod, PersistentVolumeClaim, PersistentVolume, ResourceClaim)
@@ -32,7 +35,20 @@ class JournaledCluster(MemoryCluster):
         self.changes = self.deletions = 0
         self.preassigned: set[str] = set()
         self.removed: dict[str, Pod] = {}
+        self._starts_pods = False
         super().__init__(objects, now=now)
+
+    def follow(self, now: Callable[[], float]) -> None:
+        """Take timestamps from a simulated clock, and give pods a start time with their node. Preemption reads it."""
+        self._now, self._starts_pods = now, True
+
+    def put(self, obj: T) -> T:
+        """Create or replace an object; see `MemoryCluster`."""
+        item: Any = obj
+        if self._starts_pods and type(item) is Pod and item.spec.node_name and not item.status.start_time:
+            phase = "Running" if item.status.phase in ("", "Pending") else item.status.phase
+            obj = replace(item, status=replace(item.status, phase=phase, start_time=self._timestamp()))  # type: ignore[assignment]  # T is Pod
+        return super().put(obj)
 
     def _deliver(self, path: str, old: Any, new: Any) -> None:
         item = new or old

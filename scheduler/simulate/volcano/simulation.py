@@ -114,6 +114,10 @@ class VolcanoSimulation(Simulation):
     def _group_steps(self) -> list[Step]:
         return [self._run_controllers, self._run_session]
 
+    def next_session(self) -> float:
+        """Return when a failed bind is retried, or when a plugin such as sla changes its answer."""
+        return min(self.runner.retries.next_due, self._last.wake_at or math.inf)
+
     def _pod_count(self) -> int:
         return super()._pod_count() + sum(1 for _ in self.jobs.uncreated(self.cluster))
 
@@ -157,14 +161,17 @@ class VolcanoSimulation(Simulation):
         elif self._idle_sessions >= _MAX_IDLE_SESSIONS:
             return False
         self._changes_seen = self.cluster.changes
+        if self.timeline is not None:
+            self.runner.engine.clock = self._clock
         self._last = await self.runner.step()
         await self.scheduler.settle()
         if self._last.errors:
             raise ManifestError(f"a Volcano session failed: {self._last.errors[0]}")
         self._top_scores |= {key: bind.top for key, bind in self._last.binds.items() if bind.top}
-        self._record_evictions()
+        if self.timeline is None:  # It counts the victims itself.
+            self._record_evictions()
         unfinished = self._write_status()
-        if self.runner.retries.next_due < math.inf:
+        if self.timeline is None and self.runner.retries.next_due < math.inf:
             self._clock.time = max(self._clock.time, self.runner.retries.next_due) + self._longest_backoff
             unfinished = True
         self._idle_sessions += unfinished
@@ -193,6 +200,8 @@ class VolcanoSimulation(Simulation):
         """Group new pods, mark started members as running, and create the pods of Jobs. Return whether pods changed."""
         pods = self.cluster.list(PODS)
         ours = list(filter(self._is_ours, pods))
+        if self.timeline is not None:  # Finished pods must leave no trace.
+            self._members.clear()
         self._members |= dict.fromkeys(map(key_of, ours))
         if self._has_controllers and not all(map(job_key, ours)):
             self._group_new_pods(self._view.world())

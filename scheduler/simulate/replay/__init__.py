@@ -1,0 +1,1 @@
+"""Runs a workload with arrivals and durations in a simulation, and measures the result."""
