@@ -20,6 +20,7 @@ from scheduler.api.volumes import (
     AzureFileVolumeSource,
     CinderVolumeSource,
     GCEPersistentDiskVolumeSource,
+    HostPathVolumeSource,
     ISCSIVolumeSource,
     PersistentVolumeClaimSpec,
     PortworxVolumeSource,
@@ -62,6 +63,7 @@ class PersistentVolumeSpec(Model, frozen=True, kw_only=True):
     portworx_volume: PortworxVolumeSource | None = None
     vsphere_volume: VsphereVirtualDiskVolumeSource | None = None
     csi: CSIPersistentVolumeSource | None = None
+    host_path: HostPathVolumeSource | None = None
 
 
 class PersistentVolumeStatus(Model, frozen=True, kw_only=True):

@@ -137,8 +137,18 @@ class ImageVolumeSource(Model, frozen=True, kw_only=True):
     reference: str = ""
 
 
+class EmptyDirVolumeSource(Model, frozen=True, kw_only=True):
+    """core/v1 EmptyDirVolumeSource."""
+
+    medium: str = ""
+
+
+class HostPathVolumeSource(Model, frozen=True, kw_only=True):
+    """core/v1 HostPathVolumeSource. Only its presence is read."""
+
+
 class Volume(Model, frozen=True, kw_only=True):
-    """core/v1 Volume. Sources that no plugin reads (config maps, empty directories, ...) are left out."""
+    """core/v1 Volume. Only plans read `empty_dir` and `host_path`. Sources that nothing reads are left out."""
 
     name: str = ""
     persistent_volume_claim: PersistentVolumeClaimVolumeSource | None = None
@@ -154,3 +164,5 @@ class Volume(Model, frozen=True, kw_only=True):
     vsphere_volume: VsphereVirtualDiskVolumeSource | None = None
     csi: CSIVolumeSource | None = None
     image: ImageVolumeSource | None = None
+    empty_dir: EmptyDirVolumeSource | None = None
+    host_path: HostPathVolumeSource | None = None

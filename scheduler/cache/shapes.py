@@ -283,6 +283,10 @@ def host_ports(pod: Pod) -> tuple[HostPort, ...]:
     )
 
 
+def _affects_scheduling(volume: Volume) -> bool:
+    return volume != Volume(name=volume.name, empty_dir=volume.empty_dir, host_path=volume.host_path)
+
+
 def fingerprint(pod: Pod, affinity: Affinity | None) -> bytes:
     """Return the key of a pod's body, using `affinity` in place of the pod's own.
 
@@ -304,7 +308,7 @@ def fingerprint(pod: Pod, affinity: Affinity | None) -> bytes:
             spec.overhead,
             spec.resources,
             spec.scheduling_gates,
-            [volume for volume in volumes if volume != Volume(name=volume.name)] if volumes else (),
+            [volume for volume in volumes if _affects_scheduling(volume)] if volumes else (),
             # The claim of a generic ephemeral volume is named after its pod.
             meta.name if volumes and any(volume.ephemeral is not None for volume in volumes) else "",
             spec.resource_claims,

@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from scheduler.api.conditions import is_terminal, is_terminating
-from scheduler.api.objects import PodDisruptionBudget
+from scheduler.api.objects import Pod, PodDisruptionBudget
 from scheduler.api.owners import controller_of
 from scheduler.api.selectors import SelectorError, compile_label_selector
 from scheduler.simulate.findings import Finding, FindingKind
@@ -20,9 +20,8 @@ from scheduler.simulate.workloads import DAEMON_SET, DEPLOYMENT, JOB
 from scheduler.simulate.world import key_of
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Mapping
+    from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-    from scheduler.api.objects import Pod
     from scheduler.api.selectors import Label, Selector
     from scheduler.simulate.workloads import Workload, WorkloadKey
     from scheduler.simulate.world import Key, World
@@ -54,8 +53,95 @@ class BudgetIndex:
 
 
 @dataclass
-class _Budget:
-    """A budget with its pods, as they would be without the drain.
+class Budget:
+    """A disruption budget with the numbers that its controller computes.
+
+    `required` is None if the controller cannot compute it. `problem` says why its limit is invalid, in which case it
+    allows every eviction. `assumed` are the custom kinds that are assumed to have a scale subresource.
+    """
+
+    source: PodDisruptionBudget
+    required: int | None
+    healthy: int
+    problem: str = ""
+    assumed: Sequence[str] = ()
+
+    @classmethod
+    def of(cls, source: PodDisruptionBudget, pods: list[Pod], workloads: Mapping[WorkloadKey, Workload]) -> Budget:
+        """Evaluate a budget, given the live pods that it selects."""
+        healthy = sum(map(is_available, pods))
+        try:
+            required = required_pods(source, pods, workloads)
+        except ValueError as exc:
+            return cls(source, -1, healthy, problem=str(exc))
+        return cls(source, required, healthy, assumed=() if required is None else assumed_scalable(source, pods))
+
+    @property
+    def title(self) -> str:
+        """The budget's display name."""
+        return f"PodDisruptionBudget {'/'.join(key_of(self.source))}"
+
+    @property
+    def shortage(self) -> str:
+        """The reason to give if it refuses an eviction."""
+        if self.required is None:
+            return NOT_SCALABLE
+        return f"it requires {self.required} available and has {self.healthy}"
+
+    def allows(self, pod: Pod) -> bool:
+        """Return whether the eviction API would evict one of its pods now."""
+        if not is_available(pod) and self.source.spec.unhealthy_pod_eviction_policy == "AlwaysAllow":
+            return True
+        if self.required is None:
+            return False
+        return self.healthy > self.required or (not is_available(pod) and self.healthy >= self.required > 0)
+
+    def doubts(self) -> Iterator[Finding]:
+        """Yield a finding for an invalid limit, and for each assumption."""
+        if self.problem:
+            yield Finding(FindingKind.NOT_SIMULATED, self.title, f"it is invalid: {self.problem}")
+        for kind in self.assumed:
+            message = f"{kind} is assumed to have a scale subresource; without one, the budget blocks the drain"
+            yield Finding(FindingKind.NOT_SIMULATED, self.title, message)
+
+
+class Budgets:
+    """A world's budgets, whose numbers of healthy pods follow its changes. Get it with `world.index(Budgets)`."""
+
+    def __init__(self, world: World) -> None:
+        self._index = BudgetIndex(world)
+        sources = world.of(PodDisruptionBudget)
+        selected: dict[Key, list[Pod]] = {key: [] for key in sources}
+        for pod in filter(is_live, world.pods.values()) if sources else ():
+            for source in self._index.selecting(pod):
+                selected[key_of(source)].append(pod)
+        workloads = {workload.key: workload for workload in world.workloads}
+        self._budgets = {key: Budget.of(source, selected[key], workloads) for key, source in sources.items()}
+
+    def selecting(self, pod: Pod) -> list[Budget]:
+        """Return the budgets that select the pod."""
+        return [self._budgets[key_of(source)] for source in self._index.selecting(pod)] if self._budgets else []
+
+    def guarding(self, pod: Pod) -> list[Budget]:
+        """Return the budgets that are asked before the pod is evicted."""
+        return self.selecting(pod) if self._budgets and self._index.protects(pod) else []
+
+    def changed(self, old: Any, new: Any) -> None:
+        """Update the numbers of healthy pods."""
+        for pod, sign in ((old, -1), (new, 1)) if self._budgets else ():
+            if isinstance(pod, Pod) and is_live(pod) and is_available(pod):
+                for budget in self.selecting(pod):
+                    budget.healthy += sign
+
+
+def is_live(pod: Pod) -> bool:
+    """Return whether a pod is neither finished nor terminating."""
+    return not (is_terminal(pod) or is_terminating(pod))
+
+
+@dataclass
+class _Affected:
+    """A budget's pods, as they would be without the drain.
 
     `lost` counts healthy evicted pods without a running replacement. `shared` are those that another budget selects.
     """
@@ -70,15 +156,13 @@ class _Budget:
 def blocked_drains(world: World, final_pods: Iterable[Pod]) -> Iterator[Finding]:
     """Yield a finding for each budget that rejects an eviction of `world.evicted`, given the pods after scheduling."""
     workloads = {workload.key: workload for workload in world.workloads}
-    for budget in _affected(world, {key_of(pod): pod for pod in final_pods}):
-        subject = f"PodDisruptionBudget {'/'.join(key_of(budget.source))}"
-        try:
-            count, reason = _blocked(budget, workloads)
-        except ValueError as exc:
-            yield Finding(FindingKind.NOT_SIMULATED, subject, f"it is invalid: {exc}")
-            continue
-        if count:
-            yield blocking_budget(subject, count, reason)
+    for affected in _affected(world, {key_of(pod): pod for pod in final_pods}):
+        budget = Budget.of(affected.source, affected.pods, workloads)
+        count, reason = _blocked(affected, budget)
+        if budget.problem and not affected.shared:
+            yield from budget.doubts()
+        elif count:
+            yield blocking_budget(budget.title, count, reason)
 
 
 def blocking_budget(subject: str, count: int, reason: str) -> Finding:
@@ -87,12 +171,12 @@ def blocking_budget(subject: str, count: int, reason: str) -> Finding:
     return Finding(FindingKind.BLOCKED_DRAIN, subject, message, count)
 
 
-def _affected(world: World, final: Mapping[Key, Pod]) -> list[_Budget]:
+def _affected(world: World, final: Mapping[Key, Pod]) -> list[_Affected]:
     """Return the budgets that select an evicted pod. Pods in the phase Pending are evicted without a check."""
-    index, found = BudgetIndex(world), {key: _Budget(each) for key, each in world.of(PodDisruptionBudget).items()}
+    index, found = BudgetIndex(world), {key: _Affected(each) for key, each in world.of(PodDisruptionBudget).items()}
     evicted = {key_of(pod): pod for pod in world.evicted if pod.status.phase != "Pending"}
     for key, pod in {**final, **evicted}.items():
-        if is_terminal(pod) or is_terminating(pod):
+        if not is_live(pod):
             continue
         budgets = [found[key_of(source)] for source in index.selecting(pod)]
         rolled_out = key not in final and key in world.pods and key not in world.waits_for
@@ -106,21 +190,15 @@ def _affected(world: World, final: Mapping[Key, Pod]) -> list[_Budget]:
     return [budget for budget in found.values() if budget.evicted or budget.shared]
 
 
-def _blocked(budget: _Budget, workloads: Mapping[WorkloadKey, Workload]) -> tuple[int, str]:
-    """Return the number of rejected evictions and the reason. Raises ValueError for an invalid limit."""
-    if budget.shared:
-        return len(budget.shared), f"{budget.shared[0].metadata.name} has more than one budget"
-    healthy = sum(map(is_available, budget.pods))
-    required = required_pods(budget.source, budget.pods, workloads)
-    allowed = 0 if required is None else healthy - required
+def _blocked(affected: _Affected, budget: Budget) -> tuple[int, str]:
+    """Return the number of rejected evictions and the reason."""
+    if affected.shared:
+        return len(affected.shared), f"{affected.shared[0].metadata.name} has more than one budget"
+    allowed = 0 if budget.required is None else budget.healthy - budget.required
     if allowed > 0:
-        reason = f"it allows {allowed} to be unavailable, and {budget.lost} would have no running replacement"
-        return max(budget.lost - allowed, 0), reason
-    evicts_unready = budget.source.spec.unhealthy_pod_eviction_policy == "AlwaysAllow" or (required and allowed == 0)
-    count = sum(is_available(pod) or not evicts_unready for pod in budget.evicted)
-    if required is None:
-        return count, NOT_SCALABLE
-    return count, f"it requires {required} available and has {healthy}"
+        reason = f"it allows {allowed} to be unavailable, and {affected.lost} would have no running replacement"
+        return max(affected.lost - allowed, 0), reason
+    return sum(not budget.allows(pod) for pod in affected.evicted), budget.shortage
 
 
 def required_pods(

@@ -37,7 +37,7 @@ WORDS: Final = KINDS.union(
     _words("linux windows amd64 arm arm64 ppc64le s390x riscv64"),
     # Storage.
     _words("ReadWriteOnce ReadOnlyMany ReadWriteMany ReadWriteOncePod Filesystem Block Immediate WaitForFirstConsumer"),
-    _words("Managed managed Shared Dedicated ext4 xfs Retain Delete Recycle"),
+    _words("Managed managed Shared Dedicated ext4 xfs Retain Delete Recycle Memory"),
     _words("pd.csi.storage.gke.io ebs.csi.aws.com cinder.csi.openstack.org disk.csi.azure.com file.csi.azure.com"),
     _words("pxd.portworx.com csi.vsphere.vmware.com"),
     _under(

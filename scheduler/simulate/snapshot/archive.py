@@ -61,6 +61,8 @@ class About(msgspec.Struct, frozen=True, rename="camel"):
     """The annotation keys that were saved although Berth does not read them."""
     omitted_annotations: int = 0
     """The number of annotation keys that were not saved, if it is not anonymized."""
+    includes_eviction_rules: bool = False
+    """False for older snapshots, which lack do-not-evict annotations and emptyDir and hostPath volumes."""
 
 
 class _List(msgspec.Struct):
@@ -119,6 +121,7 @@ def write_snapshot(
         left_out=left_out | custom.left_out,
         includes_workloads=True,
         includes_devices=True,
+        includes_eviction_rules=True,
         findings=tuple(findings),
         plugin_annotations=tuple(sorted(extra.kept)),
         omitted_annotations=len(extra.omitted),

@@ -22,6 +22,7 @@ KEPT: Final = frozenset(
         "ContainerResources.requests",
         "ContainerRestartRule.action",
         "ContainerStatus.allocated_resources",
+        "EmptyDirVolumeSource.medium",
         "GCEPersistentDiskVolumeSource.fs_type",
         "LabelSelectorRequirement.operator",
         "NodeCondition.status",

@@ -9,6 +9,7 @@ import re
 from typing import TYPE_CHECKING, Any, Final
 
 from scheduler.api.claims import BETA_CLASS, SELECTED_NODE
+from scheduler.api.eviction import SAFE_LOCAL_VOLUMES
 from scheduler.api.objects import Pod
 from scheduler.api.owners import controller_of
 from scheduler.api.topology_labels import (
@@ -258,9 +259,9 @@ class Renames:
         return self.label_value(toleration.key, value)
 
     def _annotations(self, _owner: Any, annotations: dict[str, str]) -> dict[str, str]:
-        kind_of = {BETA_CLASS: "storageclass", SELECTED_NODE: kinds.NODE}
+        kind_of = {BETA_CLASS: "storageclass", SELECTED_NODE: kinds.NODE, SAFE_LOCAL_VOLUMES: "volume"}
         return {
-            key: self._names.name(kind_of[key], value)
+            key: ",".join(self._names.name(kind_of[key], name) for name in value.split(","))
             if key in kind_of
             else ",".join(allowed_value(self._names, value.split(","), amounts=True))
             for key, value in annotations.items()

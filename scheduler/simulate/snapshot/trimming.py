@@ -11,6 +11,7 @@ from msgspec import inspect
 
 from scheduler.api.claims import BETA_CLASS, BIND_COMPLETED, BOUND_BY_CONTROLLER, SELECTED_NODE
 from scheduler.api.csi_migration import MIGRATED_PLUGINS
+from scheduler.api.eviction import EVICTION_ANNOTATIONS
 from scheduler.api.volcano import POD_ANNOTATIONS, SCHEDULER_NAME, SLA_WAITING_TIME
 from scheduler.simulate.devices.claims import EXTENDED_CLAIM, POD_CLAIM_NAME
 from scheduler.simulate.whatif.pods import DELETION_COST, MIRROR
@@ -28,8 +29,9 @@ ANNOTATIONS: Final = frozenset(
     | {"batch.kubernetes.io/job-completion-index", POD_CLAIM_NAME, EXTENDED_CLAIM}
     | {"preemption-toleration.scheduling.x-k8s.io/minimum-preemptable-priority"}
     | {"preemption-toleration.scheduling.x-k8s.io/toleration-seconds"}
+    | EVICTION_ANNOTATIONS
 )
-"""The annotations that scheduling or what-if changes depend on. Others may hold any data."""
+"""The annotations that scheduling, what-if changes or plans depend on. Others may hold any data."""
 _VOLCANO_ANNOTATIONS: Final = POD_ANNOTATIONS | {
     SCHEDULER_NAME,
     SLA_WAITING_TIME,
