@@ -148,6 +148,11 @@ class Simulation:
         return Counter(name for name in names if name not in self.scheduler.profiles)
 
     @property
+    def controller_view(self) -> ControllerView:
+        """The controllers' view of the cluster, through which a plan changes it after `run`."""
+        return self._view
+
+    @property
     def _scheduler_names(self) -> set[str]:
         return set(self.scheduler.profiles)
 

@@ -83,6 +83,7 @@ def add_flags(subparsers: SubParsers) -> None:
         help="run a workload with arrivals and durations (CSV, or pod manifests with times) and report allocation, "
         "stranded capacity and waiting times; pass any number of --config to compare them",
     )
+    _add_plans(parser.add_argument_group("plans (they evict nothing)"))
     _add_output(parser.add_argument_group("output"))
 
 
@@ -230,6 +231,19 @@ def _add_filling(group: argparse._ArgumentGroup) -> None:
     )
     group.add_argument(
         "--at-least", type=whole(least=1), default=None, metavar="N", help="exit with 1 if fewer than N copies fit"
+    )
+
+
+def _add_plans(group: argparse._ArgumentGroup) -> None:
+    group.add_argument(
+        "--consolidate", action="store_true", help="plan which nodes can be emptied, and print the kubectl commands"
+    )
+    group.add_argument(
+        "--may-move",
+        action="append",
+        default=[],
+        choices=("jobs", "local-storage"),
+        help="let a plan move the pods of Jobs, or pods that lose local data (may be repeated)",
     )
 
 

@@ -1,0 +1,1 @@
+"""Read-only plans that undo fragmentation by moving pods."""

@@ -1,0 +1,35 @@
+"""The results of planning, as they appear in JSON."""
+
+from __future__ import annotations
+
+import msgspec
+
+
+class Move(msgspec.Struct, frozen=True):
+    """An evicted pod, and the node that its replacement got in one simulation."""
+
+    pod: str
+    to: str
+
+
+class Step(msgspec.Struct, frozen=True):
+    """The evictions from one node."""
+
+    node: str
+    moves: tuple[Move, ...]
+
+
+class Plan(msgspec.Struct, frozen=True, rename="camel", kw_only=True):
+    """Steps that held in each of `runs` simulations, and the shell commands that perform them.
+
+    `stays` has the reason for each node that is not emptied. `undo` uncordons the nodes that `commands` cordon.
+    """
+
+    summary: str
+    moves: int = 0
+    steps: tuple[Step, ...] = ()
+    runs: int = 0
+    already_empty: tuple[str, ...] = ()
+    stays: dict[str, str] = {}
+    commands: tuple[str, ...] = ()
+    undo: tuple[str, ...] = ()

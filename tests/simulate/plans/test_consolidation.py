@@ -1,0 +1,154 @@
+"""`berth simulate --consolidate`: its rules, its commands, and plans for generated clusters."""
+
+from __future__ import annotations
+
+import json
+import random
+from typing import TYPE_CHECKING, Any
+
+import pytest
+
+from tests.cli.runs import CONFIG, Run
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+Object = dict[str, Any]
+CA = "cluster-autoscaler.kubernetes.io"
+PINNED = {"annotations": {"karpenter.sh/do-not-disrupt": "true"}}
+EMPTY_DIR = {"volumes": [{"name": "v", "emptyDir": {}}]}
+JOB = {"apiVersion": "batch/v1", "kind": "Job", "name": "j", "uid": "j", "controller": True}
+
+
+@pytest.fixture
+def run(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> Run:
+    return Run(tmp_path, capsys)
+
+
+def node(name: str, **meta: Any) -> Object:
+    status = {"allocatable": {"cpu": "8", "pods": "20"}}
+    return {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name, **meta}, "status": status}
+
+
+def pod(name: str, on: str, cpu: int = 1, meta: Object | None = None, spec: Object | None = None) -> Object:
+    owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": name, "uid": name, "controller": True}
+    containers = [{"name": "c", "resources": {"requests": {"cpu": cpu}}}]
+    return {
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": {"name": name, "labels": {"app": "web"}, "ownerReferences": [owner], **(meta or {})},
+        "spec": {"nodeName": on, "containers": containers, **(spec or {})},
+        "status": {"phase": "Running"},
+    }
+
+
+def budget(name: str, minimum: int) -> Object:
+    spec = {"minAvailable": minimum, "selector": {"matchLabels": {"app": "web"}}}
+    return {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": name}, "spec": spec}
+
+
+def write(run: Run, objects: list[Object]) -> str:
+    return run.write("cluster.yaml", "\n---\n".join(map(json.dumps, objects)))
+
+
+def plan_of(run: Run, path: str, *flags: str) -> Object:
+    assert run("-f", path, "--consolidate", "-o", "json", *flags) == 0, run.err
+    plan: Object = json.loads(run.out)
+    return plan
+
+
+def two_nodes(run: Run, *objects: Object) -> str:
+    """Write a cluster in which only the node a can be emptied, onto b."""
+    return write(run, [node("a"), node("b", **PINNED), node("spare"), pod("fixed", "b"), *objects])
+
+
+def test_commands_cordon_drain_and_wait(run: Run) -> None:
+    plan = plan_of(run, two_nodes(run, pod("web", "a"), pod("web2", "a"), budget("one", 2)))
+    assert [move["to"] for move in plan["steps"][0]["moves"]] == ["b", "b"]
+    assert plan["commands"][:3] == [
+        "kubectl cordon a spare",
+        "kubectl drain a --ignore-daemonsets --timeout=10m",
+        "kubectl wait replicaset/web --namespace=default '--for=jsonpath={.status.readyReplicas}=1' --timeout=10m",
+    ]
+    assert plan["undo"] == ["kubectl uncordon a spare"]
+
+
+@pytest.mark.parametrize("snapshot", [False, True])
+@pytest.mark.parametrize(
+    ("objects", "reason"),
+    [
+        ([pod("p", "a", meta=PINNED)], "do-not-disrupt"),
+        ([pod("p", "a", meta={"annotations": {f"{CA}/safe-to-evict": "false"}})], "safe-to-evict=false"),
+        ([pod("p", "a", meta={"annotations": {"descheduler.alpha.kubernetes.io/prefer-no-eviction": ""}})], "prefer"),
+        ([pod("p", "a", meta={"ownerReferences": []})], "no controller"),
+        ([pod("p", "a", meta={"ownerReferences": [JOB]})], "lose its work"),
+        ([pod("p", "a", meta={"labels": {"scheduling.x-k8s.io/pod-group": "g"}})], "gang"),
+        ([pod("p", "a", meta={"annotations": {"scheduling.k8s.io/group-name": "g"}})], "gang"),
+        ([pod("p", "a", spec={"schedulingGroup": {"podGroupName": "g"}})], "gang"),
+        ([pod("p", "a", spec=EMPTY_DIR)], "emptyDir"),
+        ([pod("p", "a", spec={"volumes": [{"name": "v", "hostPath": {"path": "/x"}}]})], "hostPath"),
+        ([pod("p", "a", spec={"schedulerName": "other"})], "scheduler other"),
+        ([pod("p", "a", spec={"tolerations": [{"operator": "Exists"}]})], "cordoned"),
+        ([pod("p", "a", 8, spec={"priority": 9})], "Insufficient cpu"),
+        ([pod("p", "a"), budget("one", 2)], "requires 2 available"),
+        ([pod("p", "a"), budget("one", 0), budget("two", 0)], "more than one"),
+    ],
+)
+def test_a_node_stays_with_its_reason(run: Run, objects: list[Object], reason: str, snapshot: bool) -> None:
+    path = two_nodes(run, *objects)
+    if snapshot:
+        source, path = path, str(run.directory / "c.tar.zst")
+        assert run("-f", source, "--snapshot", path) == 0
+    plan = plan_of(run, path)
+    assert not plan["commands"]
+    assert reason in plan["stays"]["a"]
+
+
+def test_local_storage_moves_on_request(run: Run) -> None:
+    plan = plan_of(run, two_nodes(run, pod("p", "a", spec=EMPTY_DIR)), "--may-move", "local-storage")
+    assert "--delete-emptydir-data" in plan["commands"][1]
+
+
+def test_pods_of_both_schedulers_move(run: Run) -> None:
+    path = two_nodes(run, pod("p", "a"), pod("q", "a", spec={"schedulerName": "other"}))
+    assert plan_of(run, path, "--config", run.write("config.yaml", CONFIG))["moves"] == 2
+
+
+def test_conflicting_flags_are_refused(run: Run) -> None:
+    assert run("-f", "x", "--consolidate", "--fill", "y") == 2
+    assert "--consolidate cannot be combined with --fill" in run.err
+
+
+def violations(pods: list[Object], steps: list[Object]) -> set[str]:
+    """Apply the steps to the pods, and return the broken rules."""
+    where = {each["metadata"]["name"]: each["spec"]["nodeName"] for each in pods}
+    used, emptied, found = set(where.values()), {step["node"] for step in steps}, set()
+    pinned = {each["metadata"]["name"] for each in pods if "annotations" in each["metadata"]}
+    for move in (move for step in steps for move in step["moves"]):
+        where[name := move["pod"].removeprefix("default/")] = move["to"]
+        found |= {"pinned"} if name in pinned else set()
+    load = dict.fromkeys(where.values(), 0)
+    for each in pods:
+        load[where[each["metadata"]["name"]]] += each["spec"]["containers"][0]["resources"]["requests"]["cpu"]
+    found |= {"overcommitted"} if max(load.values()) > 8 else set()
+    return found | (set() if load.keys() == used - emptied else {"not empty"})
+
+
+@pytest.mark.parametrize("seed", range(10))
+def test_plans_for_generated_clusters_keep_the_rules(run: Run, seed: int) -> None:
+    chance = random.Random(seed)
+    pods = [
+        pod(f"p{n}-{i}", f"n{n}", chance.randint(1, 2), PINNED if chance.random() < 0.1 else None)
+        for n in range(10)
+        for i in range(chance.randint(1, 3))
+    ]
+    plan = plan_of(run, write(run, [*(node(f"n{n}") for n in range(12)), *pods]))
+    assert plan["steps"]
+    assert len(plan["steps"]) + len(plan["stays"]) == 10
+    assert not violations(pods, plan["steps"])
+
+
+def test_the_checker_finds_each_violation() -> None:
+    steps = [{"node": "a", "moves": [{"pod": "default/p", "to": "b"}]}]
+    pods = [pod("p", "a", 4, PINNED), pod("q", "a"), pod("r", "b", 8)]
+    assert violations(pods, steps) == {"pinned", "overcommitted", "not empty"}
