@@ -26,7 +26,7 @@ from scheduler.cli.simulate.inputs import (
 from scheduler.cli.simulate.replay_output import print_replay
 from scheduler.cli.simulate.variants import AS_IT_IS, CHANGED, Setting
 from scheduler.simulate.failures import Failures
-from scheduler.simulate.findings import counted
+from scheduler.simulate.findings import Finding, FindingKind, counted
 from scheduler.simulate.inputs.declared import extra_kinds
 from scheduler.simulate.replay.player import Player
 from scheduler.simulate.replay.reading import read_trace
@@ -38,7 +38,6 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from scheduler.cli.simulate.inputs import Given
-    from scheduler.simulate.findings import Finding
     from scheduler.simulate.progress import Progress
     from scheduler.simulate.replay.player import Result
     from scheduler.simulate.replay.trace import Trace
@@ -155,6 +154,11 @@ class _Runs:
         decisions = asyncio.run(simulation.run())
         self.results.append(player.result(name, decisions))
         findings = [*setting.manifests.findings, *simulation.all_findings]
+        message = "no profile has this name, so the cluster's pending pods stay without a node"
+        findings += [
+            Finding(FindingKind.NOT_SIMULATED, f"schedulerName {scheduler}", message, count)
+            for scheduler, count in simulation.foreign.items()
+        ]
         pending = dict.fromkeys((*player.unstarted, *Failures.of(decisions, ()).pods))
         self._findings.append(findings)
         self._failures.append(replace(Failures.of((), findings), pods=tuple(pending)))

@@ -8,6 +8,7 @@ their order, unless their requests exceed the room on every node that has change
 
 from __future__ import annotations
 
+import math
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
@@ -25,6 +26,9 @@ if TYPE_CHECKING:
 _FOR_ROOM: Final = frozenset((names.NODE_RESOURCES_FIT, names.DYNAMIC_RESOURCES))
 _KNOWN: Final = _FOR_ROOM | {names.NODE_AFFINITY, names.TAINT_TOLERATION, names.NODE_NAME, names.NODE_UNSCHEDULABLE}
 """The plugins whose rejections only a departure can end, since a replay's nodes do not change."""
+_LONG_QUEUE: Final = 100
+"""Pods that might preempt join a line only among this many pending pods. A preemption in the middle of a round
+reorders the real queue, which a line does not imitate."""
 _POST_FILTERS: Final = frozenset((names.DEFAULT_PREEMPTION, names.DYNAMIC_RESOURCES))
 
 
@@ -70,6 +74,8 @@ class Backlog:
         """The lines, by the UID of their last pod."""
         self._latest: dict[int, _Line] = {}
         """By priority, the line of the latest failure at this instant."""
+        self._lowest: float = math.inf
+        """The lowest priority that any pod has had."""
         self._attempts = self._generate()
 
     def pop(self) -> QueuedPod | None:
@@ -81,14 +87,16 @@ class Backlog:
         self._latest.clear()
 
     def _generate(self) -> Iterator[QueuedPod | None]:
+        self._lowest = min((pod.priority for pod in self._state.pods), default=math.inf)
         while True:
             if (entry := self._queue.pop()) is None:
                 yield None
             elif (line := self._lines.pop(entry.pod.uid, None)) is not None:
                 yield from self._round(line)
             else:
+                self._lowest = min(self._lowest, entry.pod.priority)
                 yield entry
-                if self._waits_for_room(entry):
+                if self._waits_for_room(entry) and not self._needs_exact_order(entry):
                     row = [hash((id(entry.pod.shape), entry.pod.preemption_policy)), *self._requests(entry)]
                     self._keep(_Line(entry, np.array([row], np.int64), self._position(0)))
                 elif not self._state.pods.get(entry.pod.uid):
@@ -141,6 +149,10 @@ class Backlog:
             and all(claim.resource_claim_template_name for claim in pod.shape.pod.spec.resource_claims)
             and bool(self._queue.place_of(entry.name))
         )
+
+    def _needs_exact_order(self, entry: QueuedPod) -> bool:
+        may_preempt = entry.pod.priority > self._lowest and entry.pod.preemption_policy != "Never"
+        return may_preempt and len(self._scheduler.unscheduled) < _LONG_QUEUE
 
     def _keep(self, line: _Line) -> None:
         """Store a line whose last pod has just failed, merged with the one that failed before it."""

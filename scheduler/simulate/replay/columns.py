@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import unicodedata
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from scheduler.api.resource_names import is_extended, is_huge_pages
@@ -32,8 +33,8 @@ _NAMES: Final = {
     "annotations": "annotations",
     "claim": "claim, claim template, resource claim template",
     "scheduler": "scheduler, scheduler name",
-    "cpu": "cpu, cpus, cores",
-    "memory": "memory, mem",
+    "cpu": "cpu, cpus, cores, cpu request",
+    "memory": "memory, mem, memory request",
     "ephemeral-storage": "ephemeral storage",
     "nvidia.com/gpu": "gpu, gpus, num gpu, num gpus",
 }
@@ -53,12 +54,13 @@ class Column(NamedTuple):
 
 def column_of(position: int, heading: str) -> Column | None:
     """Return the column for a heading such as "Arrival", "memory (GiB)" or "cpu_milli", or None if it is unknown."""
+    heading = unicodedata.normalize("NFKC", heading)
     if field := _field(heading):
         return Column(position, heading, field)
-    if (match := re.fullmatch(r"(.+?)[\s_(\[]+([A-Za-z]+)[)\]]?", heading)) and (field := _field(match[1])):
+    if (match := re.fullmatch(r"(.+?)[\s_(\[]+(?:in )?([A-Za-z]+)[)\]]?", heading)) and (field := _field(match[1])):
         unit = match[2].lower()
         if unit in SECONDS if field in TIMES else (unit in SUFFIXES and _is_resource(field) and "gpu" not in field):
-            return Column(position, heading, field, unit if field in TIMES else match[2])
+            return Column(position, heading, field, unit)
     return None
 
 

@@ -103,6 +103,9 @@ class CsvFile:
         unknown = []
         for position, heading in enumerate(self._headings):
             if (column := column_of(position, heading)) is None:
+                if column_of(position, heading.partition("(")[0].strip()) is not None:
+                    problem = f"{heading}: unknown unit; write one such as (MiB), (GiB), (milli), (s) or (h)"
+                    raise ManifestError(f"{self._source}: line {self._header_line}, column {position + 1}: {problem}")
                 unknown += [heading] if heading else []
             elif (first := self._columns.setdefault(column.field, column)) is not column:
                 problem = f"the columns {first.heading} and {heading} both give the {column.field}; remove one"

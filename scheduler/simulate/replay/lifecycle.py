@@ -65,6 +65,8 @@ class Lifecycle:
         self._over_quota: dict[int, deque[_Run]] = {}
         """The pods that a quota has rejected, by the identity of their template."""
         self._retried_at = (0, 0)
+        self._counted: set[str] = set()
+        """The victims of the last turn, which their controllers may not have taken yet."""
         self._abandoned: list[_Run] = []
         self.runs: dict[str, _Run] = {}
         """The pods in the cluster, by UID."""
@@ -103,7 +105,8 @@ class Lifecycle:
         if not (removed := self._cluster.removed):
             return False
         uids, now = [uid for uid in removed if uid in self.runs], self.departures.now
-        self.preemptions += len(uids or removed)  # Other victims are counted in the next turn.
+        self.preemptions += len(removed.keys() - self._counted)
+        self._counted = set(removed)
         self.first_victim = self.first_victim or "/".join(key_of(next(iter(removed.values()))))
         for uid in uids:
             del removed[uid]

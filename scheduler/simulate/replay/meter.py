@@ -78,7 +78,7 @@ class Meter:
         levels, period, peaks = self._levels, self._trace.period, self._peaks
         levels[_PENDING] = pending
         levels |= self._devices.allocated
-        if self._time <= period:
+        if self._time < period or self._time == self._trace.arrivals[-1].time:  # The last arrival may end the period.
             share = (min(until, period) - self._time) / period if period else 1.0
             for name, value in levels.items():
                 self._areas[name] += value * share

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import difflib
 import math
+from collections import Counter
 from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
 
 import msgspec
@@ -16,6 +17,7 @@ from scheduler.api.times import parse_time
 from scheduler.assembly.errors import ManifestError
 from scheduler.simulate.findings import Finding, FindingKind, abbreviated
 from scheduler.simulate.inputs.decoding import decode_document
+from scheduler.simulate.inputs.field_checks import field_problems
 from scheduler.simulate.inputs.history import mapping_at
 from scheduler.simulate.inputs.manifests import add_document
 from scheduler.simulate.replay.trace import Arrival
@@ -50,6 +52,7 @@ class PodFile:
         self._form = ""
         self._node_pods: list[Pod] = []
         self._untimed: list[Arrival] = []
+        self._others: Counter[str] = Counter()
         self.exported: set[Key] = set()
 
     def add(self, place: str, value: Any) -> None:
@@ -68,6 +71,7 @@ class PodFile:
             raise ManifestError(f"{place}: only Pods are replayed; pass this {kind} with -f to have it from the start")
         else:
             add_document(self._manifests, place, value)
+            self._others[str(kind)] += 1
 
     def arrivals(self) -> list[Arrival]:
         """Return the arrivals. A pod without a time arrives with the first."""
@@ -77,6 +81,9 @@ class PodFile:
         first = 0.0 if self._form in ("", OFFSET) else min(each.time for each in found)
         for each in self._untimed:
             each.time = first
+        if kinds := ", ".join(f"{count} {kind}" for kind, count in sorted(self._others.items())):
+            message = f"only Pods have times; these objects were added to the cluster: {kinds}"
+            self._manifests.findings.append(Finding(FindingKind.NOTE, self._source, message))
         known = {key_of(item) for item in self._manifests.objects if isinstance(item, Pod)}
         if names := [pod.metadata.name for pod in self._node_pods if key_of(pod) not in known]:
             message = f"DaemonSet and static pods are not replayed; pass them with -f: {abbreviated(names)}"
@@ -94,6 +101,8 @@ class PodFile:
             return
         named = f"{place}: Pod {meta.name}"
         _check_spelling(named, pod)
+        problems = () if meta.resource_version else field_problems(Pod, value)
+        self._manifests.findings += [Finding(FindingKind.NOT_SIMULATED, named, problem) for problem in problems]
         moment = _annotation(named, pod, ARRIVAL, _NOTATION.moment)
         duration = _annotation(named, pod, DURATION, _NOTATION.duration)
         try:

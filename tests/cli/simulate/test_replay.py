@@ -65,6 +65,7 @@ def test_any_number_of_configurations_are_compared(run: Run) -> None:
     spread, pack, again = replays(run, *GPUS, *SPREAD, *PACK, *SPREAD, "--self-check")
     assert (spread["waiting"]["max"], pack["waiting"]["max"]) == (27000, 0)
     assert again == spread
+    assert spread["measures"]["allocated"]["nvidia.com/gpu"]["peak"] == 0.5  # not the pods that start after the period
     stranded = [each["measures"]["stranded"]["nvidia.com/gpu"]["mean"] for each in (pack, spread)]
     assert stranded[0] < stranded[1] / 5
 
@@ -169,3 +170,23 @@ def test_a_member_at_permit_holds_its_node_until_the_timeout(run: Run) -> None:
     group, fields, flags = gang(run, "coscheduling")
     workload = group + pod("a", 0, 50, 3, **fields) + pod("b", 0, 50, 3, **fields) + pod("other", 5, 10, 2)
     assert replay(run, NODE, workload, *flags)["end"] == 45 + 10
+
+
+def test_a_misspelt_field_of_a_pod_is_reported(run: Run) -> None:
+    replay(run, NODE, pod("a", 0, 50, 1, spec="nodeSelecter: {a: b}"))
+    assert "nodeSelecter" in run.err
+
+
+def test_a_victim_of_volcano_runs_again(run: Run) -> None:
+    conf = "actions: enqueue, allocate, preempt\ntiers: [{plugins: [{name: priority}, {name: predicates}]}]"
+    urgent = "\n---\n{apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {name: urgent}, value: 9}"
+    workload = "arrival,duration,cpu,priority\n0,100,4,\n30,50,4,urgent\n"
+    result = replay(run, NODE + urgent, workload, "--volcano-conf", run.write("volcano.conf", conf))
+    assert (result["preemptions"], result["finished"], result["end"]) == (1, 2, 180)
+
+
+def test_columns_select_nodes_and_tolerate_taints(run: Run) -> None:
+    node = NODE.replace("n1}", "n1, labels: {gpu: a100}}, spec: {taints: [{key: gpu, effect: NoSchedule}]}")
+    rows = 'a,0,"gpu in (a100,h100)",gpu:NoSchedule\nb,0,gpu=t4,gpu\nc,0,gpu=a100,\n'
+    result = replay(run, node, f"name,arrival,node selector,tolerations\n{rows}")
+    assert [each["pod"] for each in result["neverStarted"]] == ["default/b", "default/c"]

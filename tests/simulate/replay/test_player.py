@@ -87,6 +87,20 @@ def test_skipping_hopeless_attempts_changes_no_start_time(seed: int) -> None:
     assert skipping.attempts < full.attempts / 3
 
 
+@pytest.mark.parametrize("seed", [1, 2])
+def test_skipping_keeps_the_order_that_preemptions_cause(seed: int) -> None:
+    chance = random.Random(seed)
+    rows = (
+        f"p{at},{at * 4},{chance.randint(20, 90)},{chance.choice((1, 2, 3, 5))},{chance.choice((4, 8, 30))}Gi,"
+        f"{chance.choice((0, 0, 0, 5, 9))}\n"
+        for at in range(70)
+    )
+    text = f"name,arrival,duration,cpu,memory,priority\n{''.join(rows)}"
+    skipping = Replay(text, [8])
+    assert skipping.outcome.preemptions > 10
+    assert skipping.starts == Replay(text, [8], skips_attempts=False).starts
+
+
 def test_attempts_grow_linearly_under_overload() -> None:
     small, large = Replay(overload(150), [8]), Replay(overload(600), [8])
     assert large.outcome.measures.pending.peak > 300

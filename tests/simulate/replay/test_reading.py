@@ -59,6 +59,7 @@ def test_spreadsheet_forms_give_the_same_workload(tmp_path: Path, content: str |
         ("arrival,duration\n0,-5\n", "negative"),
         ("arrival,cpu\n,1\n", "needs an arrival"),
         ("arrival,cpu,cores\n0,1,1\n", "both give the cpu"),
+        ("arrival,memory (G)\n0,1\n", "line 1, column 2: .* unknown unit"),
         ("cpu\n1\n", "no header has a column named arrival"),
         ("arrival\n", "no pods"),
         ("{apiVersion: v1, kind: Pod, metadata: {name: a}}", "no pod has a creationTimestamp"),
