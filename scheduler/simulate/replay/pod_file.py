@@ -58,7 +58,10 @@ class PodFile:
     def add(self, place: str, value: Any) -> None:
         """Read a document, which may be a list."""
         kind = value.get("kind") if isinstance(value, dict) else None
-        if isinstance(kind, str) and kind.endswith("List") and isinstance(value.get("items") or [], list):
+        if isinstance(value, list):
+            for index, item in enumerate(value):
+                self.add(f"{place}, item {index}", item)
+        elif isinstance(kind, str) and kind.endswith("List") and isinstance(value.get("items") or [], list):
             typed = {"apiVersion": value.get("apiVersion"), "kind": kind.removesuffix("List")}
             for index, item in enumerate(value.get("items") or ()):
                 self.add(f"{place}, items[{index}]", typed | item if isinstance(item, dict) else item)
@@ -101,7 +104,7 @@ class PodFile:
             return
         named = f"{place}: Pod {meta.name}"
         _check_spelling(named, pod)
-        problems = () if meta.resource_version else field_problems(Pod, value)
+        problems = () if given.get("resourceVersion") else field_problems(Pod, value)
         self._manifests.findings += [Finding(FindingKind.NOT_SIMULATED, named, problem) for problem in problems]
         moment = _annotation(named, pod, ARRIVAL, _NOTATION.moment)
         duration = _annotation(named, pod, DURATION, _NOTATION.duration)
@@ -114,7 +117,8 @@ class PodFile:
         namespace = given.get("namespace") or self._manifests.namespace or "default"
         template = self._template(pod, namespace, mapping_at(value, "spec").get("schedulerName") or "")
         arrival = Arrival(math.inf if moment is None else moment.seconds, duration, meta.name, template, place)
-        self._arrivals[meta.uid or len(self._arrivals)] = arrival  # A later export of the same pod knows more.
+        identity = meta.uid if given.get("uid") else len(self._arrivals)  # Decoding fills in a missing UID.
+        self._arrivals[identity] = arrival  # A later export of the same pod knows more.
         if meta.creation_timestamp:
             self.exported.add((namespace, meta.name))
         if moment is None:

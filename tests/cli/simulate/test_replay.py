@@ -190,3 +190,7 @@ def test_columns_select_nodes_and_tolerate_taints(run: Run) -> None:
     rows = 'a,0,"gpu in (a100,h100)",gpu:NoSchedule\nb,0,gpu=t4,gpu\nc,0,gpu=a100,\n'
     result = replay(run, node, f"name,arrival,node selector,tolerations\n{rows}")
     assert [each["pod"] for each in result["neverStarted"]] == ["default/b", "default/c"]
+
+
+def test_pods_of_the_same_name_all_run(run: Run) -> None:
+    assert replay(run, NODE, pod("a", 0, 50, 1) + pod("a", 10, 50, 1) + pod("a", 90, 5, 1))["finished"] == 3

@@ -8,15 +8,19 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from scheduler.api.defaults import apply_defaults
+from scheduler.api.objects import Pod
 from scheduler.api.requests import incoming_requests
 from scheduler.assembly.errors import ManifestError
 from scheduler.simulate.inputs.collection import Manifests
+from scheduler.simulate.inputs.documents import parse_documents
 from scheduler.simulate.replay.reading import read_trace
 
 if TYPE_CHECKING:
     from pathlib import Path
 
 EXPECTED = [("a", 0, 5400, {"cpu": 500, "memory": 2**31}), ("b", 60, 30, {"cpu": 2000, "memory": 2**29})]
+START = "2026-03-01T09:00:00Z"
 PLAIN = "name,arrival,duration,cpu,memory\na,0,5400,0.5,2Gi\nb,60,30,2,512Mi\n"
 
 
@@ -87,3 +91,16 @@ def test_an_exported_pod_runs_from_its_start_to_its_last_containers_end(tmp_path
     done = exported("done", "09:00", phase="Succeeded", startTime="2026-03-01T09:10:00Z", containerStatuses=ends)
     text = json.dumps({"apiVersion": "v1", "kind": "List", "items": [exported("web", "09:05", phase="Running"), done]})
     assert read(tmp_path, text) == [("done", 0, 1200, {}), ("web", 300, math.inf, {})]
+
+
+@pytest.mark.parametrize("name", ["", "pods.json"])
+def test_a_list_in_the_api_servers_form_keeps_its_finish_times(tmp_path: Path, name: str) -> None:
+    metadata = {"name": "a", "namespace": "n", "uid": "u", "resourceVersion": "7", "creationTimestamp": START}
+    state = {"name": "c", "state": {"terminated": {"finishedAt": "2026-03-01T09:01:00Z"}}}
+    status = {"phase": "Succeeded", "startTime": START, "containerStatuses": [state]}
+    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": {"containers": [{"name": "c"}]}}
+    text = json.dumps({"apiVersion": "v1", "kind": "List", "items": [apply_defaults(pod | {"status": status})]})
+    assert isinstance(next(parse_documents("", text.encode(), []))[1]["items"][0], Pod)  # which has no finish times
+    (tmp_path / "pods.json").write_text(text)
+    trace, exported = read_trace(str(tmp_path / name), Manifests())
+    assert ([each.duration for each in trace.arrivals], exported) == ([60], {("n", "a")})
