@@ -83,7 +83,7 @@ def _main(namespace: argparse.Namespace) -> int:
     from scheduler.cli.simulate.variants import Setting
     from scheduler.simulate.inputs.declared import extra_kinds
 
-    if namespace.consolidate or namespace.may_move:
+    if namespace.consolidate or namespace.make_room or namespace.may_move:
         from scheduler.cli.simulate import plans
 
         plans.check_plan(namespace)
@@ -126,7 +126,7 @@ def _main(namespace: argparse.Namespace) -> int:
         world, changes = changed_world(namespace, manifests)
         _note_ignored_groups(setting, world.pods.values())
         run_mode = _run_comparison if compares(namespace) else _run_fill if namespace.fill else _run_placement
-        if namespace.consolidate:
+        if namespace.consolidate or namespace.make_room:
             run_mode = plans.run_plan
         checks = Checks(setting, configs[0])
         show, verdict = run_mode(setting, checks, configs, world, changes, progress)

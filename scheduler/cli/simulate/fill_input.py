@@ -18,14 +18,16 @@ from scheduler.simulate.object_copies import ObjectCopies
 from scheduler.simulate.workloads import API_VERSIONS
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Iterable
+    from collections.abc import Coroutine, Iterable
 
     from scheduler.api.meta import Model
     from scheduler.simulate.capacity import Filling
     from scheduler.simulate.workloads import Workload
 
 
-def read_fill(path: str, manifests: Manifests, volcano_name: str | None = None) -> Callable[..., Awaitable[Filling]]:
+def read_fill(
+    path: str, manifests: Manifests, volcano_name: str | None = None
+) -> partial[Coroutine[None, None, Filling]]:
     """Return `fill` or `fill_objects`, bound to what the file holds. Raises ManifestError.
 
     The file's findings are added to `manifests`. `volcano_name` is None without a Volcano profile.

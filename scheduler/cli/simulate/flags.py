@@ -239,6 +239,13 @@ def _add_plans(group: argparse._ArgumentGroup) -> None:
         "--consolidate", action="store_true", help="plan which nodes can be emptied, and print the kubectl commands"
     )
     group.add_argument(
+        "--make-room",
+        default="",
+        metavar="FILE",
+        help="plan the fewest moves after which this pod, workload or gang fits; "
+        "pod/NAMESPACE/NAME or podgroup/NAMESPACE/NAME names a pending one",
+    )
+    group.add_argument(
         "--may-move",
         action="append",
         default=[],

@@ -1,4 +1,4 @@
-"""`berth simulate --consolidate`: checks the flags, runs the planner and prints the plan."""
+"""`berth simulate --consolidate` and `--make-room`: checks the flags, runs the planner and prints the plan."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from scheduler.cli.simulate.decisions import print_changes
 from scheduler.cli.simulate.findings import print_structured
 from scheduler.cli.simulate.inputs import UsageError, compares, read_config
 from scheduler.cli.simulate.output import STRUCTURED
+from scheduler.cli.simulate.plans_goal import read_goal
 from scheduler.cli.suggested_commands import lines_for_selected_cluster
 from scheduler.config.types import DEFAULT_SCHEDULER_NAME
 from scheduler.explain.text.grid import Grid, Part, Styled, show
@@ -24,10 +25,13 @@ from scheduler.simulate.decisions import unlogged
 from scheduler.simulate.findings import Finding, FindingKind, abbreviated, counted
 from scheduler.simulate.inputs.manifests import Manifests
 from scheduler.simulate.plans.consolidation import Consolidation
+from scheduler.simulate.plans.plan import Plan
 from scheduler.simulate.plans.rehearsal import Rehearsal
+from scheduler.simulate.plans.room import RoomMaking
 from scheduler.simulate.plans.rules import PodRules
 from scheduler.simulate.rollout.budgets import Budgets
 from scheduler.simulate.verdict import Verdict
+from scheduler.simulate.world import key_of
 
 if TYPE_CHECKING:
     import argparse
@@ -36,8 +40,8 @@ if TYPE_CHECKING:
     from scheduler.cli.simulate.checks import Checks
     from scheduler.cli.simulate.inputs import Given
     from scheduler.cli.simulate.variants import Setting
-    from scheduler.simulate.plans.plan import Plan
     from scheduler.simulate.progress import Progress
+    from scheduler.simulate.simulation import Simulation
     from scheduler.simulate.world import World
 
 _MAX_STAYS_SHOWN: Final = 20
@@ -45,9 +49,11 @@ _MAX_STAYS_SHOWN: Final = 20
 
 def check_plan(namespace: argparse.Namespace) -> None:
     """Raise UsageError if the flags of a plan conflict with others."""
-    if not namespace.consolidate:
-        raise UsageError("--may-move requires --consolidate")
+    if not (namespace.consolidate or namespace.make_room):
+        raise UsageError("--may-move requires --consolidate or --make-room")
+    plan = "--consolidate" if namespace.consolidate else "--make-room"
     for given, flag in (
+        (namespace.consolidate and namespace.make_room, "--make-room"),
         (compares(namespace), "a comparison"),
         (namespace.fill, "--fill"),
         (namespace.replay, "--replay"),
@@ -58,7 +64,7 @@ def check_plan(namespace: argparse.Namespace) -> None:
         (namespace.output == "html", "-o html"),
     ):
         if given:
-            raise UsageError(f"--consolidate cannot be combined with {flag}")
+            raise UsageError(f"{plan} cannot be combined with {flag}")
 
 
 def run_plan(
@@ -76,7 +82,10 @@ def run_plan(
         rehearsal = Rehearsal(simulation)
         rules = PodRules(rehearsal.world, schedulers, namespace.may_move)
         with unlogged():
-            plan = await Consolidation(rehearsal, rules, random.Random(namespace.seed), progress).plan()
+            if namespace.consolidate:
+                plan = await Consolidation(rehearsal, rules, random.Random(namespace.seed), progress).plan()
+            else:
+                plan = await _make_room(setting, simulation, rehearsal, rules, progress)
         doubts = [*_input_doubts(setting, world), *_move_doubts(plan, rehearsal.world, configs[0])]
         checks.extend(list(dict.fromkeys(doubts)))
         return plan
@@ -88,6 +97,22 @@ def run_plan(
     if namespace.output in STRUCTURED:
         return partial(print_structured, namespace.output, plan, changes, checks.findings, verdict), verdict
     return partial(_print_table, plan, changes, wide=namespace.output == "wide"), verdict
+
+
+async def _make_room(
+    setting: Setting, simulation: Simulation, rehearsal: Rehearsal, rules: PodRules, progress: Progress
+) -> Plan:
+    goal = read_goal(setting, rehearsal.world)
+    await rehearsal.settle()
+    pods = [rehearsal.world.pods.get(key_of(pod), pod) for pod in goal.pods]
+    if not (pending := [pod for pod in pods if not pod.spec.node_name]):
+        nodes = abbreviated(sorted({pod.spec.node_name for pod in pods})) or "no node"
+        return Plan(summary=f"{goal.title} needs no moves: it runs on {nodes} in the simulation.", proven_minimum=True)
+    if simulation.foreign[name := pending[0].spec.scheduler_name]:
+        raise UsageError(f"--make-room: no profile has the schedulerName {name}; pass it with --config")
+    if goal.is_new:
+        setting.manifests.notes.append(f"The plan assumes that {goal.title} is applied first, and does not preempt.")
+    return await RoomMaking(rehearsal, rules, simulation.scheduler.profiles, pending).plan(goal.title, progress)
 
 
 def _with_default_profile(setting: Setting, given: Given) -> Given:

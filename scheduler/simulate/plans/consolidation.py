@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from scheduler.framework.explain.kubectl import shell_lines
 from scheduler.simulate.findings import counted
 from scheduler.simulate.plans.commands import cordons, drain
-from scheduler.simulate.plans.plan import Move, Plan, Step
+from scheduler.simulate.plans.plan import RUNS, Move, Plan, Step
 from scheduler.simulate.plans.rules import node_obstacle
 from scheduler.simulate.world import key_of
 
@@ -18,9 +18,6 @@ if TYPE_CHECKING:
     from scheduler.simulate.plans.rehearsal import Rehearsal
     from scheduler.simulate.plans.rules import PodRules
     from scheduler.simulate.progress import Progress
-
-RUNS: Final = 5
-"""The number of consecutive simulations, with different ties and pod orders, in which a plan must hold."""
 
 
 class Consolidation:

@@ -2,7 +2,12 @@
 
 from __future__ import annotations
 
+from typing import Final
+
 import msgspec
+
+RUNS: Final = 5
+"""The number of consecutive simulations, with different ties, in which a plan must hold."""
 
 
 class Move(msgspec.Struct, frozen=True):
@@ -27,6 +32,7 @@ class Plan(msgspec.Struct, frozen=True, rename="camel", kw_only=True):
 
     summary: str
     moves: int = 0
+    proven_minimum: bool = False
     steps: tuple[Step, ...] = ()
     runs: int = 0
     already_empty: tuple[str, ...] = ()

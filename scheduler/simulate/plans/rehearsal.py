@@ -13,7 +13,7 @@ from scheduler.simulate.loop.drains import Drains
 from scheduler.simulate.loop.replacements import Replacements
 from scheduler.simulate.rollout.availability import is_available
 from scheduler.simulate.rollout.budgets import is_live
-from scheduler.simulate.whatif.nodes import Cordon
+from scheduler.simulate.whatif.nodes import Cordon, Uncordon
 from scheduler.simulate.whatif.pods import belongs_to_node
 from scheduler.simulate.world import key_of
 
@@ -56,8 +56,23 @@ class Rehearsal:
 
     def undo(self, mark: int) -> None:
         """Restore the objects as they were at a mark."""
-        world = self._view.world()
-        before = {(kind, key): old for kind, key, old in reversed(self._journal[mark:])}
+        self._view.world()
+        self.restore(mark, self.mark())
+        self._simulation.cluster.removed.clear()
+        del self._journal[mark:]
+
+    def withdraw(self, pods: Iterable[Pod]) -> int:
+        """Remove pending pods, and return the mark before that."""
+        mark = self.mark()
+        for pod in list(pods):
+            self.world.drop(pod)
+        self._view.world()
+        return mark
+
+    def restore(self, start: int, end: int) -> None:
+        """Revert the objects that changed between two marks."""
+        world = self.world
+        before = {(kind, key): old for kind, key, old in reversed(self._journal[start:end])}
         for kind, key in before:
             if kind is Pod and key in world.pods:
                 world.drop(world.pods[key])
@@ -68,8 +83,11 @@ class Rehearsal:
             elif key in world.of(kind):
                 world.drop(world.of(kind)[key])
         self._view.world()
-        self._simulation.cluster.removed.clear()
-        del self._journal[mark:]
+
+    @property
+    def preempted(self) -> bool:
+        """Whether a scheduler has evicted a pod."""
+        return bool(self._simulation.cluster.removed)
 
     def pods_on(self, node: str) -> list[Pod]:
         """Return the pods that a drain of the node evicts."""
@@ -80,6 +98,11 @@ class Rehearsal:
         """Cordon nodes."""
         for name in nodes:
             Cordon(name).apply(self.world)
+
+    def uncordon(self, nodes: Iterable[str]) -> None:
+        """Uncordon nodes."""
+        for name in nodes:
+            Uncordon(name).apply(self.world)
 
     async def settle(self) -> None:
         """Let the schedulers place the pending pods."""

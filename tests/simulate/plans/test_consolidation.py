@@ -4,25 +4,17 @@ from __future__ import annotations
 
 import json
 import random
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import pytest
 
 from tests.cli.runs import CONFIG, Run
-
-if TYPE_CHECKING:
-    from pathlib import Path
 
 Object = dict[str, Any]
 CA = "cluster-autoscaler.kubernetes.io"
 PINNED = {"annotations": {"karpenter.sh/do-not-disrupt": "true"}}
 EMPTY_DIR = {"volumes": [{"name": "v", "emptyDir": {}}]}
 JOB = {"apiVersion": "batch/v1", "kind": "Job", "name": "j", "uid": "j", "controller": True}
-
-
-@pytest.fixture
-def run(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> Run:
-    return Run(tmp_path, capsys)
 
 
 def node(name: str, **meta: Any) -> Object:
