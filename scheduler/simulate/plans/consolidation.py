@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from scheduler.framework.explain.kubectl import shell_lines
 from scheduler.simulate.findings import counted
@@ -20,6 +20,10 @@ if TYPE_CHECKING:
     from scheduler.simulate.progress import Progress
 
 
+_ROUNDS: Final = 3
+"""How often further nodes are tried. The verified order packs better than the search, which leaves room."""
+
+
 class Consolidation:
     """Plans which nodes to empty. All of them are cordoned first, so no pod moves twice."""
 
@@ -32,6 +36,9 @@ class Consolidation:
             if reason := node_obstacle(node) or next(blocked, ""):
                 self._stays[name] = reason
         self._empty = [name for name, pods in self._pods.items() if not pods and name not in self._stays]
+        self._candidates = [name for name, pods in self._pods.items() if pods and name not in self._stays]
+        self._fragile: set[str] = set()
+        """The nodes that failed a verification. They are not tried again."""
         table = rehearsal.state.nodes
         largest = {name: int(table.allocatable[index].max(initial=0)) for name, index in table.resources.items()}
         self._sizes: dict[str, list[float]] = {}
@@ -46,26 +53,44 @@ class Consolidation:
         rehearsal = self._rehearsal
         start = rehearsal.mark()
         rehearsal.cordon(self._empty)
-        # Large pods go first, while there is still room for them.
-        order = sorted(await self._choose(), key=self._sizes.__getitem__, reverse=True)
+        best: list[Step] = []
+        for _ in range(_ROUNDS):
+            order = [step.node for step in best]
+            if not (more := await self._choose(order)):
+                break
+            # Large pods go first, while there is still room for them.
+            steps = await self._verified(sorted([*order, *more], key=self._sizes.__getitem__, reverse=True))
+            best = max(best, steps, key=len)
+            self._stays |= {step.node: "emptying it would keep another node in use" for step in steps}
+        rehearsal.undo(start)
+        for step in best:
+            del self._stays[step.node]
+        return self._result(best)
+
+    async def _verified(self, order: list[str]) -> list[Step]:
+        """Drop nodes until the plan holds in `RUNS` consecutive simulations, and return its steps."""
         steps: list[Step] = []
         passed = 0
-        while order and passed < RUNS:
+        while passed < RUNS:
             steps, failed = await self._run(order, passed)
             passed = 0 if failed else passed + 1
             # A node that stays also offers its room, which may be enough for the other failed ones.
             for name in sorted(failed, key=lambda each: -len(self._pods[each]))[: (len(failed) + 1) // 2]:
                 order.remove(name)
                 self._stays[name] = f"in some simulations of the plan, {failed[name]}"
-        rehearsal.undo(start)
-        return self._result(steps if order else [])
+                self._fragile.add(name)
+        return steps
 
-    async def _choose(self) -> list[str]:
-        """Drain each node whose pods then run elsewhere, starting with the fewest pods, and return those nodes."""
+    async def _choose(self, order: list[str]) -> list[str]:
+        """Return the further nodes that can be drained after those of `order`, trying those with fewer pods first."""
         rehearsal, chosen = self._rehearsal, []
-        names = [name for name, pods in self._pods.items() if pods and name not in self._stays]
+        excluded = {*order, *self._fragile}
+        names = [name for name in self._candidates if name not in excluded]
         names.sort(key=lambda name: (len(self._pods[name]), sum(self._sizes[name])))
         start = rehearsal.mark()
+        rehearsal.cordon(order)
+        for name in order:
+            await rehearsal.move(self._pods[name])
         for done, name in enumerate(names):
             self._progress("trying nodes", done, len(names))
             mark = rehearsal.mark()
