@@ -87,6 +87,8 @@ def _default_container(container: Json, path: str, *, host_network: bool) -> Non
 
 
 def _default_volume(volume: Json, path: str) -> None:
+    if all(source is None for key, source in volume.items() if key != "name"):
+        volume["emptyDir"] = {}
     _default_disks(volume)
     ephemeral = volume.get("ephemeral")
     template = ephemeral.get("volumeClaimTemplate") if isinstance(ephemeral, dict) else None

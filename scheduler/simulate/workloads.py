@@ -273,7 +273,7 @@ def _read(value: dict[str, Any], place: str) -> Workload | None:
         "apiVersion": "v1",
         "kind": "Pod",
         "metadata": {"name": meta.name, "namespace": namespace, "labels": labels, "annotations": annotations},
-        "spec": template.spec,
+        "spec": _with_volume_sources(template.spec),
     }
     try:
         template_pod = decode_as(Pod, default_in_place(msgspec.json.decode(msgspec.json.encode(pod))))
@@ -316,6 +316,14 @@ def _read(value: dict[str, Any], place: str) -> Workload | None:
     ).scaled(spec.parallelism if kind in (JOB, CRON_JOB) else spec.replicas)
     applied = meta.annotations.get(LAST_APPLIED)
     return _with_last_applied(workload, template, applied) if applied else workload
+
+
+def _with_volume_sources(spec: dict[str, Any]) -> dict[str, Any]:
+    """Keep volumes with only a name from defaulting to emptyDir: snapshots omit the sources that nothing reads."""
+    if not isinstance(volumes := spec.get("volumes"), list):
+        return spec
+    marked = [{"projected": {}} | each if isinstance(each, dict) else each for each in volumes]
+    return spec | {"volumes": marked}
 
 
 def _with_last_applied(workload: Workload, template: _Template, text: str) -> Workload:
