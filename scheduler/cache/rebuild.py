@@ -45,6 +45,8 @@ def rebuild(state: ClusterState) -> ClusterState:
             clone.assume(record, pod.node_name)
         else:
             clone.set_pod(record)
+    for pod in state.pending:
+        clone.pending.set(copy_pod(pod, clone.shapes))
     copies = {pod.uid: pod for pod in clone.pods}
     for name in {pod.node_name for pod in state.pods}:
         clone.pods.arrange(name, [copies[pod.uid] for pod in state.pods.on_node(name)])

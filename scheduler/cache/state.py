@@ -12,6 +12,7 @@ from scheduler.cache.members import GroupMembers
 from scheduler.cache.nodes import NodeTable
 from scheduler.cache.nominations import Nominations
 from scheduler.cache.objects import ObjectStore
+from scheduler.cache.pending import PendingPods
 from scheduler.cache.pods import NO_ROW, PodInfo, PodTable, pod_info
 from scheduler.cache.shapes import ShapeTable
 from scheduler.cache.volumes import VolumeUse
@@ -41,6 +42,7 @@ class ClusterState:
     def __init__(self) -> None:
         self.nodes = NodeTable()
         self.pods = PodTable()
+        self.pending = PendingPods()
         self.shapes = ShapeTable()
         self.counters = Counters(self.nodes)
         self.nominations = Nominations()

@@ -101,6 +101,8 @@ class EventHandlers:
         group_schedulers = self._scheduler.group_schedulers.values()
         for groups in group_schedulers:
             groups.set_member(pod)
+        if not pod.node_name:
+            self._state.pending.set(pod)
         if group_schedulers and is_terminal(new):  # watched only for their groups
             self._pod_gone(pod.uid)
         elif pod.node_name:
@@ -147,6 +149,7 @@ class EventHandlers:
         start = time.perf_counter()
         was_assumed = self._state.is_assumed(pod.uid)
         old = self._state.set_pod(pod)
+        self._state.pending.remove(pod.uid)
         if old is None or was_assumed:
             self._queue.move_all(ASSIGNED_POD_ADD, None, pod)
             if self.on_bound is not None:
@@ -188,6 +191,7 @@ class EventHandlers:
 
     def _pod_gone(self, uid: str) -> None:
         start = time.perf_counter()
+        self._state.pending.remove(uid)
         unscheduled = self._scheduler.unscheduled.remove(uid)
         if unscheduled is not None:
             self._queue.delete(unscheduled)

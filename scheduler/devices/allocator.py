@@ -44,7 +44,7 @@ class Allocator:
     def __init__(self, usage: Usage, selectors: SelectorCache) -> None:
         self._usage = usage
         self._selectors = selectors
-        self._matches = MatchCache(selectors)
+        self.matches = MatchCache(selectors)
         self._plans: dict[bytes, Plan] = {}
         self._outcomes: dict[tuple[bytes, Problem], Outcome] = {}
         self._unfinished: dict[tuple[bytes, Problem], Solver] = {}
@@ -91,7 +91,7 @@ class Allocator:
             limit = math.inf
         elif only is not None and only is not criteria:
             limit = 0
-        return self._matches.of(criteria, view, wanted, limit, tick)
+        return self.matches.of(criteria, view, wanted, limit, tick)
 
     def _outcome(self, plan: Plan, problem: Problem, tick: Callable[[], None]) -> Outcome:
         key = plan.key, problem

@@ -56,7 +56,7 @@ class MatchCache:
             if len(self._reads) >= _MAX_CRITERIA:
                 self._reads.clear()
             self._reads[criteria.key] = reads
-        key = criteria.key, view.remember(self._reads[criteria.key], _digest)
+        key = criteria.key, self.digest(view, self._reads[criteria.key])
         found = self._matches.get(key)
         if found is None:
             if len(self._matches) >= _MAX_MATCHES:
@@ -70,6 +70,11 @@ class MatchCache:
                 self._add(found, criteria.request, view.devices[index], index, tick)
                 found.known |= 1 << index
         return found
+
+    @staticmethod
+    def digest(view: PoolView, reads: frozenset[str] | None) -> bytes:
+        """Return a value that is equal for the pools that selectors which read these attributes cannot tell apart."""
+        return view.remember(reads, _digest)
 
     def _add(self, found: Matches, request: Request, entry: PoolDevice, index: int, tick: Callable[[], None]) -> None:
         try:

@@ -83,6 +83,11 @@ class NodeGroups:
         """Return the group of each row, as of the last `sync`."""
         return self._ids[rows]
 
+    def stamps(self) -> Int64s:
+        """Sync, and return a number for each row that changes with the node's devices and their use."""
+        self.sync()
+        return self._stamps[self._ids[: self._nodes.size]]
+
     def gather(self, key: Hashable, rows: Rows, compute: Callable[[int], tuple[int, int]]) -> Int64s:
         """Return int64[2, n] for the rows. `compute` is called with one row of each group that has no cached result.
 

@@ -12,7 +12,7 @@ from scheduler.devices.requests import ALL, expression_of, validate
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from scheduler.api.devices import ResourceClaim
+    from scheduler.api.devices import ExactDeviceRequest, ResourceClaim
     from scheduler.devices.requests import Request
 
 
@@ -95,12 +95,17 @@ class Plan:
     def _option(self, step: int, request: Request, scopes: dict[int, tuple[str, ...]]) -> Option:
         spec, count = request.spec, _count(request)
         expressions = tuple(map(expression_of, (*request.device_class.spec.selectors, *spec.selectors)))
-        key = hashlib.sha256(msgspec.json.encode((expressions, spec.tolerations, spec.capacity))).digest()
+        key = criteria_key(expressions, spec)
         criteria = self._known.setdefault((key, spec.admin_access, not count), len(self.criteria))
         if criteria == len(self.criteria):
             self.criteria.append(Criteria(request, key, expressions, not count))
         constraints = tuple(number for number, names in scopes.items() if request.is_among(names))
         return Option(step, request.position, request.name, count, spec.admin_access, criteria, constraints)
+
+
+def criteria_key(expressions: tuple[str, ...], spec: ExactDeviceRequest) -> bytes:
+    """Return `Criteria.key`, given the selectors of a request and of its class."""
+    return hashlib.sha256(msgspec.json.encode((expressions, spec.tolerations, spec.capacity))).digest()
 
 
 def _count(request: Request) -> int:

@@ -14,7 +14,7 @@ from scheduler.framework.registration import Registration
 
 
 def _contrib(name: str, module: str, *, has_args: bool = True) -> Registration:
-    """Register a plugin of scheduler-plugins. Its module has a class of that name, and one for its arguments."""
+    """Register a plugin in `contrib`. Its module has a class of that name, and one for its arguments."""
     path = f"scheduler.contrib.{module}:{name}"
     return Registration(name, path, args=f"{path}Args" if has_args else None, replaceable=True)
 
@@ -67,6 +67,7 @@ _REGISTRATIONS: Final = (
     _contrib("TargetLoadPacking", "trimaran"),
     _contrib("LoadVariationRiskBalancing", "trimaran"),
     _contrib("NodeResourceTopologyMatch", "node_resource_topology"),
+    _contrib("LeastStranded", "least_stranded", has_args=False),
 )
 
 IN_TREE: Final = MappingProxyType({entry.name: entry for entry in _REGISTRATIONS})

@@ -51,6 +51,7 @@ from scheduler.framework.registry import arguments
 from scheduler.framework.results import Codes, Eviction, NodeNames, PostFilterResult, Scores
 from scheduler.framework.status import SKIP, Code, PluginError, Status, error, unresolvable, unschedulable
 from scheduler.framework.vector.by_value import ByValue
+from scheduler.framework.vector.eligible import EligibleNodes
 from scheduler.framework.waiting import WaitingPod
 from scheduler.framework.watched import Watched
 
@@ -81,6 +82,7 @@ __all__ = [
     "ConfigError",
     "Cycle",
     "Duration",
+    "EligibleNodes",
     "EnqueueExtensions",
     "EventHint",
     "EventResource",

@@ -1,0 +1,51 @@
+"""The pods of all schedulers that have no node yet."""
+
+from __future__ import annotations
+
+import weakref
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator
+
+    from scheduler.cache.pods import PodInfo
+
+
+class PendingPods:
+    """The unbound pods by UID, as the API server reports them. An assumed pod stays here until it is bound."""
+
+    __slots__ = ("_by_uid", "_subscribers")
+
+    def __init__(self) -> None:
+        self._by_uid: dict[str, PodInfo] = {}
+        self._subscribers: list[weakref.WeakMethod[Callable[[PodInfo, int], None]]] = []
+
+    def __iter__(self) -> Iterator[PodInfo]:
+        return iter(self._by_uid.values())
+
+    def get(self, uid: str) -> PodInfo | None:
+        """Return a pending pod, or None."""
+        return self._by_uid.get(uid)
+
+    def set(self, pod: PodInfo) -> None:
+        """Add or replace a pod."""
+        self.remove(pod.uid)
+        self._by_uid[pod.uid] = pod
+        if self._subscribers:
+            self._notify(pod, 1)
+
+    def remove(self, uid: str) -> None:
+        """Remove a pod, if it is there."""
+        if (pod := self._by_uid.pop(uid, None)) is not None and self._subscribers:
+            self._notify(pod, -1)
+
+    def subscribe(self, method: Callable[[PodInfo, int], None]) -> None:
+        """Call a bound method for each present, added and removed pod, as `PodTable.subscribe` does."""
+        for pod in self:
+            method(pod, 1)
+        self._subscribers.append(weakref.WeakMethod(method, self._subscribers.remove))
+
+    def _notify(self, pod: PodInfo, sign: int) -> None:
+        for subscriber in tuple(self._subscribers):
+            if (method := subscriber()) is not None:
+                method(pod, sign)

@@ -1,0 +1,91 @@
+"""Keeps the usable capacity of each node up to date, now and after a pod of each recent shape."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+import numpy as np
+import numpy.typing as npt
+
+from scheduler import sdk
+from scheduler.contrib.least_stranded.mix import Mix
+from scheduler.contrib.least_stranded.room import Floats, Rows, Supply
+from scheduler.contrib.least_stranded.usable import NODE, Usable
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable
+
+    from scheduler.contrib.least_stranded.shapes import Shape
+
+ALL_WEIGHTS: Final = 1_000_000
+_UNSEEN: Final = 0.01
+"""The demand that is assumed for a pod that takes the largest node, as a share of all demand."""
+_PACKING: Final = 0.002
+"""The weight of what stays free on the node. Between equal losses, it prefers the fuller node."""
+_MAX_BYTES: Final = 24 << 20
+_FIXED: Final = int(sdk.Change.NODE | sdk.Change.LABELS | sdk.Change.TAINTS | sdk.Change.ALLOCATABLE)
+
+
+class _Table(NamedTuple):
+    """Results of `Usable.of`, and for each row the `Losses` clock at which they were computed."""
+
+    usable: Floats
+    times: npt.NDArray[np.int64]
+
+
+class Losses:
+    """Scores nodes. The results depend only on the cluster's current state; everything kept here is a cache."""
+
+    def __init__(self, handle: sdk.Handle) -> None:
+        self._state, self._mix = handle.state, Mix(handle)
+        self._version: Hashable = None
+        self._supply = Supply(handle.state)
+        self._usable: Usable | None = None
+        self._tables: dict[Shape | None, _Table] = {}
+        self._clock = self._position = 0
+        self._changed = self._stamps = np.zeros(0, np.int64)
+
+    def sync(self) -> tuple[Usable, Floats]:
+        """Apply the cluster's changes. Return the current `Usable`, and a whole weight for each of its uses.
+
+        A use counts by its demand divided by what the cluster still has for it.
+        """
+        table, entries, stamps = self._state.nodes, self._mix.leaders(), self._supply.devices.stamps()
+        version = table.log.end_of(_FIXED), table.resources_version, self._supply.devices.version
+        if version != self._version:
+            self._supply, self._usable, self._version = Supply(self._state), None, version
+        usable = self._usable
+        self._clock += 1
+        changed = table.log.rows(self._position, int(sdk.Change.REQUESTED))
+        if usable is None or changed is None or usable.entries != entries:
+            self._usable, self._tables = None, {}  # in case the next line is interrupted
+            usable = self._usable = Usable(self._supply, entries)
+            self._changed = np.full(table.size, self._clock)
+        else:
+            self._changed[changed] = self._changed[stamps != self._stamps] = self._clock
+        self._position, self._stamps = table.log.end, stamps
+        supply = self._table(usable, None, np.arange(table.size))[:-1].sum(1)
+        demand = usable.demand()
+        demand[demand == 0] = _UNSEEN * max(demand.sum(), NODE)
+        weights = demand / (supply + NODE) * (supply > 0)
+        return usable, np.floor(weights * (ALL_WEIGHTS / (weights.sum() or 1)))
+
+    def of(self, shape: Shape, rows: Rows) -> Floats:
+        """Return the weighted loss on each node, where `NODE * ALL_WEIGHTS` is all of the largest node."""
+        usable, weights = self.sync()
+        before = self._tables[None].usable
+        after = self._table(usable, shape, rows)
+        lost: Floats = np.einsum("k,kn->n", weights, before[:-1]) - np.einsum("k,kn->n", weights, after[:-1])
+        return lost[rows] + _PACKING * ALL_WEIGHTS * after[-1, rows]
+
+    def _table(self, usable: Usable, after: Shape | None, rows: Rows) -> Floats:
+        """Return the usable capacity of all nodes. Only that of `rows` is current."""
+        size = len(self._changed)
+        table = self._tables.pop(after, None) or _Table(np.zeros((len(usable.uses) + 1, size)), np.zeros(size, np.int64))
+        if len(self._tables) > max(_MAX_BYTES // max(table.usable.nbytes, 1 << 16), 1):
+            del self._tables[next(iter(self._tables))]
+        self._tables[after] = table
+        if len(stale := rows[table.times[rows] < self._changed[rows]]):
+            table.usable[:, stale] = usable.of(stale, after)
+            table.times[stale] = self._clock
+        return table.usable
