@@ -39,6 +39,11 @@ def rebuild(state: ClusterState) -> ClusterState:
     clone.nodes.order.restore(state.nodes.order.names())
     for name, image in state.nodes.images.states.items():
         clone.nodes.images.states[name].size = image.size
+    _copy_pods(state, clone)
+    return clone
+
+
+def _copy_pods(state: ClusterState, clone: ClusterState) -> None:
     for pod in state.pods:
         record = copy_pod(pod, clone.shapes)
         if state.is_assumed(pod.uid):
@@ -53,7 +58,6 @@ def rebuild(state: ClusterState) -> ClusterState:
     for name in state.nominations.nodes():
         for pod in state.nominations.on_node(name):
             clone.nominations.add(copy_pod(pod, clone.shapes), name)
-    return clone
 
 
 def copy_pod(pod: PodInfo, shapes: ShapeTable) -> PodInfo:

@@ -81,7 +81,9 @@ class Losses:
     def _table(self, usable: Usable, after: Shape | None, rows: Rows) -> Floats:
         """Return the usable capacity of all nodes. Only that of `rows` is current."""
         size = len(self._changed)
-        table = self._tables.pop(after, None) or _Table(np.zeros((len(usable.uses) + 1, size)), np.zeros(size, np.int64))
+        table = self._tables.pop(after, None) or _Table(
+            np.zeros((len(usable.uses) + 1, size)), np.zeros(size, np.int64)
+        )
         if len(self._tables) > max(_MAX_BYTES // max(table.usable.nbytes, 1 << 16), 1):
             del self._tables[next(iter(self._tables))]
         self._tables[after] = table

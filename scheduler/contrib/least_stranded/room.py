@@ -101,7 +101,9 @@ class Room:
         devices, nodes = self._supply.devices, sdk.NodeView(self._table, rows)
         from_devices = {name: nodes.allocatable(name) == 0 for name in self._backed}
         if after is not None:
-            extended = [(self._backed[name], n * from_devices[name]) for name, n in after.requests if name in self._backed]
+            extended = [
+                (self._backed[name], n * from_devices[name]) for name, n in after.requests if name in self._backed
+            ]
             for key, count in (*after.devices, *extended):
                 if (match := self._supply.match(key)) is not None:
                     devices.take(free, rows, match, count)
