@@ -76,7 +76,8 @@ class Losses:
         before = self._tables[None].usable
         after = self._table(usable, shape, rows)
         lost: Floats = np.einsum("k,kn->n", weights, before[:-1]) - np.einsum("k,kn->n", weights, after[:-1])
-        return lost[rows] + _PACKING * ALL_WEIGHTS * after[-1, rows]
+        lost += _PACKING * ALL_WEIGHTS * after[-1]
+        return lost[rows]
 
     def _table(self, usable: Usable, after: Shape | None, rows: Rows) -> Floats:
         """Return the usable capacity of all nodes. Only that of `rows` is current."""

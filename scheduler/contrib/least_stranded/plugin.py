@@ -64,4 +64,5 @@ class LeastStranded(sdk.ScorePlugin, sdk.ScoreExplainer):
 def _points(scores: sdk.Scores) -> sdk.Scores:
     if not len(scores):
         return scores
-    return sdk.MAX_NODE_SCORE - _STEPS.searchsorted(scores.max() - scores).astype(np.int64)
+    behind: sdk.Scores = scores.max() - scores
+    return sdk.MAX_NODE_SCORE - _STEPS.searchsorted(behind).astype(np.int64)

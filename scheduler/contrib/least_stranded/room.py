@@ -61,7 +61,8 @@ class Room:
         names = [PODS, *sorted({*resources} - {PODS})]
         backed = {name: key for name in names if (key := supply.backing(name)) is not None}
         matches = {key: match for key in sorted({*requests, *backed.values()}) if (match := supply.match(key))}
-        self.lines: dict[str | bytes, int] = {key: line for line, key in enumerate([*names, *matches])}
+        keys: list[str | bytes] = [*names, *matches]
+        self.lines = {key: line for line, key in enumerate(keys)}
         self.free_lines = {key: self.lines[key] + len(matches) for key in matches}
         self._names, self._backed = names, {name: key for name, key in backed.items() if key in matches}
         self._indices = np.array([self._table.lookup(name) for name in names])[:, None]
@@ -77,7 +78,8 @@ class Room:
     def free(self, rows: Rows, after: Shape | None = None, without: sdk.PodInfo | None = None) -> Floats:
         """Return float[line, node] with a pod of shape `after` on each node, and `without` one that is there."""
         table, devices = self._table, self._supply.devices
-        amounts = (table.allocatable[self._indices, rows] - table.requested[self._indices, rows]).astype(float)
+        cells = self._indices, rows
+        amounts: Floats = (table.allocatable[cells] - table.requested[cells]).astype(float)
         amounts[0] = table.allowed_pods[rows] - table.pod_count[rows] - (after is not None)
         for name, amount in () if after is None else after.requests:
             if name in self.lines:

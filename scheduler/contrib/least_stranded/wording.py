@@ -72,12 +72,8 @@ def _kept(losses: Losses, pair: sdk.ScorePair, rows: Rows) -> str:
     amount = _amount(usable, use)
     if use.entry is None or use.size >= usable.room.total()[use.value, rows[worst]]:
         return f"a whole node with {amount} ({node})"
-    requests = dict(use.entry.shape.requests)
-    cpu = (
-        f" and about {exact_quantity('cpu', round(requests['cpu'], -2) or requests['cpu'])} CPU"
-        if "cpu" in requests
-        else ""
-    )
+    milli = dict(use.entry.shape.requests).get("cpu")
+    cpu = f" and about {exact_quantity('cpu', round(milli, -2) or milli)} CPU" if milli else ""
     pods = "1 such pod" if use.entry.pods == 1 else f"{use.entry.pods:,} such pods"
     return f"room on {node} for a pod with {amount}{cpu} (the cluster has {pods})"
 

@@ -33,6 +33,5 @@ class EligibleNodes:
 
     def mask(self, nodes: NodeView) -> Mask:
         """Return a mask of the eligible rows. Cordoned nodes are never eligible."""
-        return (
-            self._required.mask(nodes) & self._tolerated.gather(nodes.table.taints, nodes.rows) & ~nodes.unschedulable
-        )
+        tolerated: Mask = self._tolerated.gather(nodes.table.taints, nodes.rows)
+        return self._required.mask(nodes) & tolerated & ~nodes.unschedulable
