@@ -78,6 +78,7 @@ PLUGINS: Final[Mapping[str, Mapping[str, ArgumentType]]] = {
     "conformance": {},
     "drf": {},
     "gang": {},
+    "leaststranded": {"leaststranded.weight": _COUNT},
     "nodegroup": {"strict": _BOOL, "enablePreferredOrder": _BOOL},
     "nodeorder": {f"{name}.weight": _INT for name in _SCORERS},
     "overcommit": {"overcommit-factor": _FACTOR},
@@ -94,6 +95,8 @@ PLUGINS: Final[Mapping[str, Mapping[str, ArgumentType]]] = {
     "resourcequota": {},
     "sla": {"sla-waiting-time": _DURATION},
 }
+ALIASES: Final = {"LeastStranded": "leaststranded"}
+"""Berth's own plugins, by their names in ordinary profiles."""
 
 UNSUPPORTED_ACTIONS: Final = ("gangpreempt", "gangreclaim", "shuffle")
 UNSUPPORTED_PLUGINS: Final = (

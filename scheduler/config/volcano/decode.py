@@ -111,6 +111,7 @@ class _Decoder:
     def _plugins(self, value: Any, list_path: str) -> Iterator[tuple[str, PluginOption]]:
         for path, entry in self._entries(value, list_path, (*_ENTRY_KEYS, *Switch)):
             name = self._name(entry, path)
+            name = catalog.ALIASES.get(name, name)
             if name in catalog.PLUGINS:
                 arguments = self._arguments(name, entry.get("arguments"), f"{path}.arguments")
                 yield path, PluginOption(name, self._switches(name, entry, path), arguments)

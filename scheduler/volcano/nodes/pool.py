@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from itertools import chain
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final, cast
 
 import msgspec
 
@@ -13,6 +13,7 @@ from scheduler.framework.cycle import Cycle
 from scheduler.framework.runtime.filtering import active_filters
 from scheduler.framework.runtime.pre_filter import run_pre_filters
 from scheduler.framework.status import PluginError
+from scheduler.plugins.registry import IN_TREE
 from scheduler.volcano.nodes.columns import NodeColumns
 from scheduler.volcano.nodes.fit import Fit, Rejection
 from scheduler.volcano.nodes.profile import build_profile
@@ -24,11 +25,14 @@ if TYPE_CHECKING:
     from scheduler.cache.pods import PodInfo
     from scheduler.config.volcano.types import VolcanoConf
     from scheduler.framework.handle import Handle
+    from scheduler.framework.interface import ScorePlugin
     from scheduler.framework.runtime.profile import Profile
+
+_LEAST_STRANDED: Final = "LeastStranded"
 
 
 class NodePool:
-    """A conf's Kubernetes `profile` and nodeorder `scorer`. Raises ValueError for invalid plugin arguments."""
+    """A conf's Kubernetes `profile` and score plugins. Raises ValueError for invalid plugin arguments."""
 
     def __init__(self, conf: VolcanoConf, handle: Handle, name: str, former: NodePool | None = None) -> None:
         self.state = handle.state
@@ -43,6 +47,10 @@ class NodePool:
         self.scorer = NodeOrderScorer(weights, handle)
         if nodeorder is not None:
             self.profile.plugins.update(self.scorer.plugins)  # so that their kinds are watched
+        self.least_stranded: ScorePlugin | None = None
+        if conf.plugin("leaststranded") is not None:
+            plugin = (former and former.least_stranded) or IN_TREE[_LEAST_STRANDED](None, handle)
+            self.least_stranded = self.profile.plugins[_LEAST_STRANDED] = cast("ScorePlugin", plugin)
         self._terminating: dict[str, list[PodInfo]] = {}
         self._touched = self.state.pods.follow()
         self._table_version = -1
@@ -74,6 +82,7 @@ class SessionNodes(NodeColumns):
         super().__init__(pool.state, releasing)
         self.profile = pool.profile
         self.scorer = pool.scorer
+        self.least_stranded = pool.least_stranded
         self._live = self.table.live[: self.table.size].copy()
 
     def cycle(self, pod: PodInfo) -> Cycle:

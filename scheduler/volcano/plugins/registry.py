@@ -9,6 +9,7 @@ from scheduler.volcano.plugins.capacity import Capacity
 from scheduler.volcano.plugins.conformance import Conformance
 from scheduler.volcano.plugins.drf import Drf
 from scheduler.volcano.plugins.gang import Gang
+from scheduler.volcano.plugins.leaststranded import LeastStranded
 from scheduler.volcano.plugins.nodegroup import NodeGroup
 from scheduler.volcano.plugins.nodeorder import NodeOrder
 from scheduler.volcano.plugins.overcommit import Overcommit
@@ -30,6 +31,7 @@ PLUGINS: Final[Mapping[str, type[Plugin]]] = {
     "conformance": Conformance,
     "drf": Drf,
     "gang": Gang,
+    "leaststranded": LeastStranded,
     "nodegroup": NodeGroup,
     "nodeorder": NodeOrder,
     "overcommit": Overcommit,
