@@ -28,6 +28,9 @@ leaderElection:
 schedulerName: berth
 # -- Profiles of the KubeSchedulerConfiguration. Empty: one profile called schedulerName with kube-scheduler's default plugins.
 profiles: []
+gpuPacking:
+  # -- Give the profile called schedulerName the recommended settings for GPU clusters, with the score plugin LeastStranded. Not together with profiles.
+  enabled: false
 # -- Further fields of the KubeSchedulerConfiguration (kubescheduler.config.k8s.io/v1). A change restarts the schedulers, but for percentageOfNodesToScore.
 config:
   percentageOfNodesToScore: 100

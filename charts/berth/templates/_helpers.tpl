@@ -65,9 +65,26 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- dict "profiles" .Values.config.profiles | toJson }}
 {{- else if .Values.profiles }}
 {{- dict "profiles" .Values.profiles | toJson }}
+{{- else if dig "gpuPacking" "enabled" false .Values.AsMap }}
+{{- dict "profiles" (list (set (include "berth.gpuPacking" . | fromYaml) "schedulerName" .Values.schedulerName)) | toJson }}
 {{- else }}
 {{- dict "profiles" (list (dict "schedulerName" .Values.schedulerName)) | toJson }}
 {{- end }}
+{{- end }}
+
+{{/* The profile of docs/examples/gpu-packing/config.yaml, without its name. */}}
+{{- define "berth.gpuPacking" -}}
+plugins:
+  score:
+    enabled:
+      - {name: LeastStranded, weight: 2}
+    disabled:
+      - {name: NodeResourcesFit}
+      - {name: NodeResourcesBalancedAllocation}
+      - {name: ImageLocality}
+pluginConfig:
+  - name: PodTopologySpread
+    args: {defaultingType: List}
 {{- end }}
 
 {{/* The scheduler names of all profiles, joined by ", ". */}}
@@ -174,6 +191,9 @@ increase({{ . }}[15m]) > 0 or ({{ . }} > 0 unless last_over_time({{ . }}[1h] off
 {{- end }}
 {{- if and .Values.config.profiles .Values.profiles }}
 {{- fail "config.profiles and profiles are both set: give one of them." }}
+{{- end }}
+{{- if and (dig "gpuPacking" "enabled" false .Values.AsMap) (or .Values.config.profiles .Values.profiles) }}
+{{- fail "gpuPacking.enabled is set, but it applies only without profiles and config.profiles: turn it off, and copy the profile of docs/examples/gpu-packing/config.yaml into your list." }}
 {{- end }}
 {{- if and .Values.podDisruptionBudget.enabled (not (kindIs "invalid" .Values.podDisruptionBudget.minAvailable)) (not (kindIs "invalid" .Values.podDisruptionBudget.maxUnavailable)) }}
 {{- fail "podDisruptionBudget.minAvailable and podDisruptionBudget.maxUnavailable are both set: give one of them (null unsets a default)." }}
