@@ -5,7 +5,7 @@ import yaml
 
 from e2e import berth, device_lab, devices
 from e2e.controlplane import wait_until
-from e2e.test_live_configuration import replace
+from e2e.test_live_configuration import FLAG, defined, put, replace, status  # noqa: F401 - a fixture
 
 PROFILES = yaml.safe_load((berth.ROOT / "docs/examples/gpu-packing/config.yaml").read_text())["profiles"]
 GPU, DRIVER = "nvidia.com/gpu", "packing.example.com"
@@ -43,6 +43,18 @@ def test_a_reload_enables_it_and_a_node_stays_whole(control_plane, emptied, add_
         explained = device_lab.explain(control_plane, running, f"{emptied}/packed-8", capsys)
         assert f"preserves a whole node with 8 {GPU} ({whole})" in explained
         assert place("large", 8) == whole
+
+
+@pytest.mark.usefixtures("defined")
+def test_a_scheduler_profile_tries_it_in_shadow(control_plane, add_nodes, place):
+    used, whole = add_nodes(2, resources={GPU: "8"})
+    place("first", 1, cpu="1", nodeName=used)
+    with berth.Berth(control_plane, FLAG, name="trial"):
+        put(control_plane, "trial", mode="Shadow", **PROFILES[0])
+        status(control_plane, "trial")
+        assert place("spread", 1, cpu="1") == whole
+        (found,) = wait_until("the comparison", lambda: status(control_plane, "trial")["shadow"]["examples"])
+        assert (found["verdict"], found["best"]) == ("Elsewhere", [used])
 
 
 def test_shared_devices_leave_a_node_whole(control_plane, emptied, add_nodes, place, capsys, request):

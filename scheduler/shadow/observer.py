@@ -112,6 +112,7 @@ class Observer(EventHandlers):
     # tracking attempts
 
     def _on_pending(self, pod: PodInfo) -> None:
+        self._state.pending.set(pod)
         attempt = self._waiting.get(pod.uid)
         known_refusal = None if attempt is None else _unschedulable_message(attempt.pod)
         if attempt is None:

@@ -148,6 +148,7 @@ class CaseRunner:
             raise CaseError(f'pod: no profile for schedulerName "{info.scheduler_name}"')
         rehearse = partial(warm_up, state, profile, info) if self._warm else None
         fill(state, decoded, profiles, rehearse, ordered=case.get("sampling") is True)
+        state.pending.set(info)
         if info.nominated_node_name:
             state.nominations.add(info, info.nominated_node_name)
         return _Read(state, profile, info, writers, config.percentage_of_nodes_to_score or 0)

@@ -173,5 +173,8 @@ def _set_pod(state: ClusterState, item: Pod, profiles: Mapping[str, Profile]) ->
     pod = state.info(item)
     if pod.node_name:
         state.set_pod(pod)
-    elif pod.nominated_node_name and pod.scheduler_name in profiles:
+        state.pending.remove(pod.uid)
+        return
+    state.pending.set(pod)
+    if pod.nominated_node_name and pod.scheduler_name in profiles:
         state.nominations.add(pod, pod.nominated_node_name)

@@ -28,11 +28,11 @@ if TYPE_CHECKING:
 class World:
     """A cluster with an observer, in which the test acts as the other scheduler."""
 
-    def __init__(self, *gate_values: str) -> None:
+    def __init__(self, *gate_values: str, config: Any = None) -> None:
         gates = FeatureGates.parse(*gate_values)
-        config = default_profiles(default_config(feature_gates=gates), ["other"])
+        config = config or default_profiles(default_config(feature_gates=gates), ["other"])
         self.seen: list[Observation] = []
-        self.tally = Tally(["other"], on_add=self.seen.append)
+        self.tally = Tally([profile.scheduler_name for profile in config.profiles], on_add=self.seen.append)
         self.time = 0.0
         scheduler = assemble(config, registry=IN_TREE, gates=gates, writer=MemoryWriter(MemoryCluster()))
         self.observer = Observer(scheduler, self.tally, clock=lambda: self.time, now=lambda: 0.0)
