@@ -37,12 +37,12 @@ class Differences:
         return tuple(
             f"{column.plugin}: {note}"
             for column in feasible.columns
-            if (
-                note := self._call_explainer(
-                    "score_note", column.plugin, (node, other), (column.raw[one], column.raw[two])
-                )
-            )
+            if (note := self.note(column.plugin, node, other, (column.raw[one], column.raw[two])))
         )
+
+    def note(self, plugin: str, node: str, other: str, raw: tuple[int, int]) -> str:
+        """Return one plugin's note on its scores for two nodes, or ""."""
+        return self._call_explainer("score_note", plugin, (node, other), raw)
 
     def _call_explainer(self, method: str, plugin: str, nodes: tuple[str, str], raw: tuple[int, int]) -> str:
         rows, (node, other) = self._state.nodes.rows, nodes

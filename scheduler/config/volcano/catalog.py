@@ -54,6 +54,8 @@ _SCORERS: Final = (
     "imagelocality", "podtopologyspread",
 )  # fmt: skip
 
+LEAST_STRANDED: Final = "leaststranded"
+
 ACTIONS: Final[Mapping[str, Mapping[str, ArgumentType]]] = {
     "enqueue": {},
     "allocate": _ERROR_CACHE,
@@ -78,7 +80,7 @@ PLUGINS: Final[Mapping[str, Mapping[str, ArgumentType]]] = {
     "conformance": {},
     "drf": {},
     "gang": {},
-    "leaststranded": {"leaststranded.weight": _COUNT},
+    LEAST_STRANDED: {"leaststranded.weight": _COUNT},
     "nodegroup": {"strict": _BOOL, "enablePreferredOrder": _BOOL},
     "nodeorder": {f"{name}.weight": _INT for name in _SCORERS},
     "overcommit": {"overcommit-factor": _FACTOR},
@@ -95,7 +97,7 @@ PLUGINS: Final[Mapping[str, Mapping[str, ArgumentType]]] = {
     "resourcequota": {},
     "sla": {"sla-waiting-time": _DURATION},
 }
-ALIASES: Final = {"LeastStranded": "leaststranded"}
+ALIASES: Final = {"LeastStranded": LEAST_STRANDED}
 """Berth's own plugins, by their names in ordinary profiles."""
 
 UNSUPPORTED_ACTIONS: Final = ("gangpreempt", "gangreclaim", "shuffle")

@@ -53,6 +53,7 @@ def placement_parts(view: GroupPlacement, asked: Sequence[str] = ()) -> list[Par
         rows = [(plugin, *(f"{node.get(plugin, 0):g}" for node in scores)) for plugin in scores[0]]
         rows.append(("total", *(f"{sum(node.values()):g}" for node in scores)))
         parts.append(Grid(("PLUGIN", *view.scores), rows, frozenset(range(1, len(scores) + 1))))
+    parts += [Styled(note, "yellow") for note in view.notes]
     missing = [name for name in asked if name != view.node and name not in view.scores]
     return parts + [
         Styled(f"{name} was not among the best nodes, whose scores are recorded", "yellow") for name in missing

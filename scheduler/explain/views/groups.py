@@ -65,11 +65,15 @@ class Members(View, frozen=True, kw_only=True):
 
 
 class GroupPlacement(View, frozen=True, kw_only=True):
-    """How a session chose a pod's node. `scores` has the best nodes' scores, by node and plugin."""
+    """How a session chose a pod's node. `scores` has the best nodes' scores, by node and plugin.
+
+    `notes` are the plugins' remarks on the choice, from the current cluster state.
+    """
 
     node: str
     feasible: int = 0
     scores: Mapping[str, Mapping[str, float]] = {}
+    notes: tuple[str, ...] = ()
 
 
 class GroupDomain(View, frozen=True, kw_only=True):

@@ -10,7 +10,9 @@ from msgspec.structs import replace
 
 from scheduler.api.selectors import EVERYTHING, Selector
 from scheduler.api.times import format_time
+from scheduler.config.volcano.catalog import LEAST_STRANDED
 from scheduler.explain import places
+from scheduler.explain.differences import Differences
 from scheduler.explain.groups import GATED, PIPELINED, UNSCHEDULABLE
 from scheduler.explain.pending import NOT_TRIED, largest_first
 from scheduler.explain.pod_view import PENDING
@@ -102,7 +104,21 @@ class GroupPods:
 
     def _placement(self, view: PodView) -> GroupPlacement | None:
         found = next((one for one in self._placements if one.pod.uid == view.uid and one.node == view.node), None)
-        return None if found is None else GroupPlacement(node=found.node, feasible=found.feasible, scores=found.top)
+        if found is None:
+            return None
+        return GroupPlacement(node=found.node, feasible=found.feasible, scores=found.top, notes=self._notes(found))
+
+    def _notes(self, placement: Placement) -> tuple[str, ...]:
+        """Return the sentence on what the placement preserves, if leaststranded scored it."""
+        pod = self._state.pods.get(placement.pod.uid)
+        points = {node: int(by[LEAST_STRANDED]) for node, by in placement.top.items() if LEAST_STRANDED in by}
+        if pod is None or len(points) < 2:
+            return ()
+        (node, own), (other, theirs), *_ = points.items()
+        note = Differences(self._state, self._runner.engine.profile, pod).note(
+            LEAST_STRANDED, node, other, (own, theirs)
+        )
+        return (f"{LEAST_STRANDED}: {note}",) if note else ()
 
     def _batches(self) -> Iterator[tuple[Job | None, list[PodInfo]]]:
         """Yield the pending pods of each job, and those without a group by namespace."""

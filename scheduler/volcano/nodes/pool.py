@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from itertools import chain
-from typing import TYPE_CHECKING, Final, cast
+from typing import TYPE_CHECKING, cast
 
 import msgspec
 
+from scheduler.config.volcano.catalog import LEAST_STRANDED
 from scheduler.framework import names
 from scheduler.framework.codes import codes_in
 from scheduler.framework.cycle import Cycle
@@ -28,8 +29,6 @@ if TYPE_CHECKING:
     from scheduler.framework.interface import ScorePlugin
     from scheduler.framework.runtime.profile import Profile
 
-_LEAST_STRANDED: Final = "LeastStranded"
-
 
 class NodePool:
     """A conf's Kubernetes `profile` and score plugins. Raises ValueError for invalid plugin arguments."""
@@ -48,9 +47,9 @@ class NodePool:
         if nodeorder is not None:
             self.profile.plugins.update(self.scorer.plugins)  # so that their kinds are watched
         self.least_stranded: ScorePlugin | None = None
-        if conf.plugin("leaststranded") is not None:
-            plugin = (former and former.least_stranded) or IN_TREE[_LEAST_STRANDED](None, handle)
-            self.least_stranded = self.profile.plugins[_LEAST_STRANDED] = cast("ScorePlugin", plugin)
+        if conf.plugin(LEAST_STRANDED) is not None:
+            plugin = (former and former.least_stranded) or IN_TREE["LeastStranded"](None, handle)
+            self.least_stranded = self.profile.plugins[LEAST_STRANDED] = cast("ScorePlugin", plugin)
         self._terminating: dict[str, list[PodInfo]] = {}
         self._touched = self.state.pods.follow()
         self._table_version = -1

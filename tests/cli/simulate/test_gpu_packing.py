@@ -46,7 +46,8 @@ def written(path, *items):
 def test_a_simulation_and_its_snapshot(tmp_path, capsys, waiting, best, snapshot):
     file = written(tmp_path / "cluster.json", *NODES, *gated(waiting), gpu_pod("new", "1"))
     if snapshot:
-        assert main(["simulate", "-f", file, "--snapshot", file := str(tmp_path / "saved.tar.zst")]) == 0
+        source, file = file, str(tmp_path / "saved.tar.zst")
+        assert main(["simulate", "-f", source, "--snapshot", file]) == 0
     main(["simulate", "-f", file, f"--config={FILE}", "--self-check"])
     assert f"default/new {best} Scheduled" in " ".join(capsys.readouterr().out.split())
 

@@ -4,7 +4,7 @@ import pytest
 
 from scheduler.explain.explanation import explain, story
 from tests.builders import node, pod
-from tests.cycle.group.rig import member
+from tests.cycle.group.rig import CONF, member
 from tests.explain.text.test_groups import lines
 from tests.volcano.explain.rig import ExplainRig
 
@@ -34,6 +34,18 @@ async def test_a_placed_pod_shows_the_scores_of_its_session():
     assert scores["n1"]["nodeorder"] > scores["n0"]["nodeorder"]
     text = lines(story(explain(view, time="", evaluation=await rig.api.evaluate("default", "g0"))))
     assert text[:3] == ["default/g0 is on n1", "2 nodes fit when it was placed", "PLUGIN n1 n0"]
+
+
+@pytest.mark.parametrize("scorer", ["leaststranded", "binpack"])
+async def test_leaststranded_says_what_a_placement_preserves(scorer):
+    rig, gpu = ExplainRig(conf=CONF.replace("nodeorder", scorer)), "nvidia.com/gpu"
+    rig.put(*(node(name).capacity({"cpu": "8", "memory": "8Gi", "pods": "9", gpu: "8"}) for name in ("n0", "n1")))
+    rig.add_gang("g", 2)
+    rig.put(pod("old").cpu("1").requests({gpu: "1"}).on("n1"), *(member("g", i).requests({gpu: "1"}) for i in (0, 1)))
+    await rig.turn()
+    text = lines(story(explain(rig.api.pod("default", "g0"), time="", evaluation=None)))
+    sentence = f"leaststranded: placing it on n1 preserves a whole node with 8 {gpu} (n0)"
+    assert (text[0], sentence in text) == ("default/g0 is on n1", scorer == "leaststranded")
 
 
 async def test_the_example_of_a_gang_is_a_member_that_does_not_fit():

@@ -33,7 +33,7 @@ export function queueDetails(queue) {
 }
 
 /** Renders a GroupPlacement: the scores of a member's node and the next best ones. */
-export function groupPlacement({ feasible = 0, scores = {} }) {
+export function groupPlacement({ feasible = 0, scores = {}, notes = [] }) {
   const plugins = Object.keys(Object.values(scores)[0] ?? {});
   const rows = Object.entries(scores).map(([node, byPlugin]) => {
     const points = plugins.map((plugin) => byPlugin[plugin] ?? 0);
@@ -42,6 +42,7 @@ export function groupPlacement({ feasible = 0, scores = {} }) {
   return [
     el("p", {}, `${plural(feasible, "node")} fit when it was placed.`),
     rows.length > 0 && table("Scores of the best nodes", ["Node", ">Total", ...plugins.map((plugin) => `>${plugin}`)], rows),
+    ...notes.map((note) => el("p", {}, note)),
   ];
 }
 
