@@ -112,7 +112,8 @@ async def _make_room(
         raise UsageError(f"--make-room: no profile has the schedulerName {name}; pass it with --config")
     if goal.is_new:
         setting.manifests.notes.append(f"The plan assumes that {goal.title} is applied first, and does not preempt.")
-    return await RoomMaking(rehearsal, rules, simulation.scheduler.profiles, pending).plan(goal.title, progress)
+    planner = RoomMaking(rehearsal, rules, simulation.scheduler.profiles, pending, setting.manifests.objects)
+    return await planner.plan(goal.title, progress)
 
 
 def _with_default_profile(setting: Setting, given: Given) -> Given:

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from scheduler.api.devices import ResourceClaimStatus
 from scheduler.devices.requests import AllocationError, Cause
 from scheduler.devices.search import Search
+from scheduler.devices.state import devices_of
 from scheduler.framework.explain.trials import with_objects
 from scheduler.plugins.dynamic_resources.budget import Budget, SearchTimeoutError
 from scheduler.plugins.dynamic_resources.evaluation import Verdict
@@ -21,7 +22,9 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
     from scheduler.api.devices import ResourceClaim
+    from scheduler.api.objects import Node
     from scheduler.cache.objects import Name
+    from scheduler.cache.state import ClusterState
     from scheduler.devices.pools import PoolDevice, PoolView
     from scheduler.devices.requests import Rejection, Request
     from scheduler.devices.state import Devices
@@ -146,17 +149,24 @@ class Probe:
 
     def fits(self, released: Iterable[ResourceClaim], claims: Sequence[ResourceClaim] | None = None) -> bool:
         """Return whether the pod's claims, or `claims`, fit once others are released. Raises SearchTimeoutError."""
-        self._budget.tick()
-        usage = self._devices.usage
-        # Restoring a claim is no new allocation, so a conflict that it has must not be reported again.
-        report, usage.on_stored = usage.on_stored, lambda _claim: None
-        try:
-            with with_objects(self._state, [deallocated(claim) for claim in released]):
-                return Search(self._devices, claims or self.claims, self._node, self._budget.tick).run()
-        except AllocationError:
-            return False
-        finally:
-            usage.on_stored = report
+        return can_allocate(self._state, claims or self.claims, self._node, released, self._budget)
+
+
+def can_allocate(
+    state: ClusterState, claims: Sequence[ResourceClaim], node: Node, released: Iterable[ResourceClaim], budget: Budget
+) -> bool:
+    """Return whether claims fit on a node once others are released. Raises SearchTimeoutError."""
+    budget.tick()
+    devices = devices_of(state)
+    # Restoring a claim is no new allocation, so a conflict that it has must not be reported again.
+    report, devices.usage.on_stored = devices.usage.on_stored, lambda _claim: None
+    try:
+        with with_objects(state, [deallocated(claim) for claim in released]):
+            return Search(devices, claims, node, budget.tick).run()
+    except AllocationError:
+        return False
+    finally:
+        devices.usage.on_stored = report
 
 
 def held_devices(devices: Devices, views: Iterable[PoolView]) -> Counter[Name]:

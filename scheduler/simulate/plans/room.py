@@ -9,25 +9,35 @@ from typing import TYPE_CHECKING, Final
 
 import numpy as np
 import numpy.typing as npt
+from msgspec.structs import replace
 
+from scheduler.api.nodeaffinity import compile_node_selector
+from scheduler.api.objects import Pod
+from scheduler.api.pod_groups import POD_GROUPS
+from scheduler.api.type_names import KUBERNETES_GANGS
 from scheduler.cache.amounts import amounts
 from scheduler.framework import names
 from scheduler.framework.explain.kubectl import command, shell_lines
 from scheduler.framework.explain.survey import Survey
+from scheduler.framework.vector.node_match import SelectorMatch
 from scheduler.simulate.findings import abbreviated, counted
+from scheduler.simulate.gang_kinds import groups_of
 from scheduler.simulate.plans.commands import cordons, drain
 from scheduler.simulate.plans.plan import RUNS, Move, Plan, Step
+from scheduler.simulate.plans.room_devices import DeviceTrials
 from scheduler.simulate.plans.room_search import Item, RoomSearch
 from scheduler.simulate.plans.rules import node_obstacle
 from scheduler.simulate.world import key_of
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
+    from collections.abc import Iterable, Mapping, Sequence
 
-    from scheduler.api.objects import Pod
+    from scheduler.api.meta import Model
+    from scheduler.cache.pods import PodInfo
     from scheduler.framework.explain.kubectl import Command
     from scheduler.framework.runtime.profile import Profile
     from scheduler.simulate.plans.rehearsal import Rehearsal
+    from scheduler.simulate.plans.room_devices import Claims
     from scheduler.simulate.plans.room_search import Arrangement
     from scheduler.simulate.plans.rules import PodRules
     from scheduler.simulate.progress import Progress
@@ -40,66 +50,121 @@ _MAX_CUT_SHORT: Final = 8
 """The number of searches that may give up."""
 _FIXED_FILTERS: Final = (names.NODE_UNSCHEDULABLE, names.TAINT_TOLERATION, names.NODE_AFFINITY, names.VOLUME_ZONE)
 """The filters whose verdicts no move changes."""
+_UNSEARCHED: Final = {
+    names.NODE_PORTS: "host ports",
+    names.INTER_POD_AFFINITY: "pod affinity or anti-affinity",
+    names.POD_TOPOLOGY_SPREAD: "topology spread",
+    names.VOLUME_RESTRICTIONS: "volume conflicts",
+    names.NODE_VOLUME_LIMITS: "volume limits",
+}
+"""The filters whose verdicts a move can change, but for which the search chooses no pods."""
+_UNLIMITED: Final = 1 << 40
 
 
 class RoomMaking:
-    """Plans the moves that place all of `goal`, which are pending pods of the rehearsal's world."""
+    """Plans the moves that place all of `goal`, which are pending pods of the rehearsal's world.
+
+    `given` are the input's objects. Only its running pods move, because a command must name their real node.
+    """
 
     def __init__(
-        self, rehearsal: Rehearsal, rules: PodRules, profiles: Mapping[str, Profile], goal: Sequence[Pod]
+        self,
+        rehearsal: Rehearsal,
+        rules: PodRules,
+        profiles: Mapping[str, Profile],
+        goal: Sequence[Pod],
+        given: Iterable[Model],
     ) -> None:
         self._rehearsal, self._profiles, self._goal = rehearsal, profiles, goal
+        running = {(key_of(pod), pod.spec.node_name) for pod in given if isinstance(pod, Pod)}
         table = rehearsal.state.nodes
         self._names = {row: name for name, row in table.rows.items()}
         self._size = max(self._names, default=0) + 1
         self._movable: list[list[Item]] = [[] for _ in range(self._size)]
         self._stays: dict[str, str] = {}
+        self._devices = DeviceTrials(rehearsal.state)
         for row, name in self._names.items():
             if reason := node_obstacle(table.node(row)):
                 self._stays[name] = reason
             for pod in () if reason else rehearsal.pods_on(name):
-                if why := "is not running yet" if rehearsal.world.is_generated(pod) else rules.obstacle(pod):
+                if why := rules.obstacle(pod) if (key_of(pod), name) in running else "is not running there yet":
                     self._stays.setdefault(name, f"{'/'.join(key_of(pod))} {why}")
                 else:
                     self._movable[row].append(self._item(pod, row))
         resources = max(table.resources.values()) + 1
         free = [*(table.allocatable - table.requested)[:resources], table.allowed_pods - table.pod_count]
         self._free = np.array(free)[:, : self._size].T
+        todo = (self._item(pod, -1) for pod in goal)
+        self._todo = tuple(sorted(todo, key=lambda item: (-item.amounts).tolist()))
+        claims = [item.claims for items in (self._todo, *self._movable) for item in items if item.claims]
+        # Without a device plugin, a node serves such a resource from its DRA devices.
+        for index in {table.resources[name] for each in claims for name in each.backed if name in table.resources}:
+            self._free[table.allocatable[index, : self._size] == 0, index] = _UNLIMITED
+        self._sees_all = not claims or self._devices.are_local
 
     async def plan(self, title: str, progress: Progress) -> Plan:
         """Return the plan. It is a proven minimum if no arrangement with fewer moves has enough resources."""
-        todo = tuple(sorted((self._item(pod, -1) for pod in self._goal), key=lambda item: (-item.amounts).tolist()))
-        proven, problem, cut_short = True, "", 0
+        proven, problem, cut_short = self._sees_all, "", 0
         for moves in range(_MAX_MOVES + 1):
             progress(f"searching for plans with {counted(moves, 'move')}", 0, None)
-            search, possible = RoomSearch(self._free, self._movable), False
-            found = (each for each in search.arrangements(todo, moves) if len(each) == len(todo) + moves)
-            for arrangement in list(islice(found, _MAX_TRIALS)):
-                possible = moves > 0
-                steps, problem = await self._verify(arrangement) if moves else ([], "resources are not what it lacks")
+            search = RoomSearch(self._free, self._movable, self._devices)
+            found = (each for each in search.arrangements(self._todo, moves) if len(each) == len(self._todo) + moves)
+            for arrangement in (arrangements := list(islice(found, _MAX_TRIALS if moves else 1))):
+                steps, problem = await self._verify(arrangement) if moves else ([], self._refusal())
                 if not problem:
                     return self._result(title, arrangement, steps, proven=proven)
-            proven &= not (possible or search.cut_short or problem)
+            proven &= search.is_complete and not arrangements
             cut_short += search.cut_short
             if cut_short >= _MAX_CUT_SHORT or not (search.limited or search.cut_short):
                 break
-        verdict = "No allowed moves make" if proven and not search.limited else "No plan was found that makes"
-        return Plan(summary=f"{verdict} room for {title}{f': {problem}' if problem else '.'}", stays=self._stays)
+        if proven and not search.limited:
+            return Plan(summary=f"No allowed moves make room for {title}.", stays=self._stays)
+        reason = problem or ("the search reached its limits" if self._sees_all else "")
+        summary = f"No plan was found that makes room for {title}{f': {reason}' if reason else ''}."
+        if unsearched := self._unsearched():
+            summary += f" The search does not move pods because of {' or '.join(unsearched)}, so a plan may exist."
+        return Plan(summary=summary, stays=self._stays)
+
+    def _refusal(self) -> str:
+        """Return why the goal is pending although some nodes have its resources."""
+        survey = self._survey(self._goal[0])
+        if survey.refusal is not None:
+            return survey.refusal.message
+        others = sorted(survey.codes.keys() - {*_FIXED_FILTERS, names.NODE_RESOURCES_FIT})
+        return f"nodes are rejected by {abbreviated(others)}" if others else "moves do not supply what it lacks"
+
+    def _unsearched(self) -> list[str]:
+        """Return the goal's obstacles that a move could remove, but that the search ignores."""
+        rejecting = {name for pod in self._goal for name in self._survey(pod).codes}
+        found = [words for name, words in _UNSEARCHED.items() if name in rejecting]
+        groups = self._rehearsal.world.of(POD_GROUPS.resource.type)
+        stored = (groups.get((key_of(pod)[0], groups_of(pod).get(KUBERNETES_GANGS, ""))) for pod in self._goal)
+        if any(POD_GROUPS.read(group).topology_key for group in filter(None, stored)):
+            found.append("a gang's topology constraint")
+        return found if self._sees_all else [*found, "devices that several nodes can use"]
 
     def _item(self, pod: Pod, row: int) -> Item:
-        state = self._rehearsal.state
-        column = amounts(state.nodes, [state.info(pod).usage])[:, 0]
-        return Item(key_of(pod), row, np.append(column[:-3], 1), cache(partial(self._allowed, pod)))
+        info = self._info(pod)
+        claims, column = self._devices.claims_of(pod, info), amounts(self._rehearsal.state.nodes, [info.usage])[:, 0]
+        return Item(key_of(pod), row, np.append(column[:-3], 1), cache(partial(self._allowed, pod, claims)), claims)
 
-    def _allowed(self, pod: Pod) -> npt.NDArray[np.bool_]:
-        state = self._rehearsal.state
+    def _info(self, pod: Pod) -> PodInfo:
+        return self._rehearsal.state.info(replace(pod, metadata=replace(pod.metadata, namespace=key_of(pod)[0])))
+
+    def _survey(self, pod: Pod) -> Survey:
         # The Volcano profile has the same filters as the others.
         profile = self._profiles.get(pod.spec.scheduler_name) or next(iter(self._profiles.values()))
-        survey = Survey(state, profile, state.info(pod).on(""))
-        allowed = survey.live[: self._size].copy()
+        return Survey(self._rehearsal.state, profile, self._info(pod).on(""))
+
+    def _allowed(self, pod: Pod, claims: Claims | None) -> npt.NDArray[np.bool_]:
+        survey = self._survey(pod)
+        allowed = survey.live.copy()
         for name in survey.codes.keys() & _FIXED_FILTERS:
-            allowed &= survey.codes[name][: self._size] == 0
-        return allowed
+            allowed &= survey.codes[name] == 0
+        for claim in claims.kept if claims else ():
+            if (allocation := claim.status.allocation) and allocation.node_selector is not None:
+                allowed &= SelectorMatch(compile_node_selector(allocation.node_selector)).mask(survey.cycle.nodes)
+        return allowed[: self._size]
 
     def _closed(self, arrangement: Arrangement) -> list[str]:
         """Return the nodes that stay cordoned until all moves are done: the sources, and those of the goal."""
