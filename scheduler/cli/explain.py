@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import shlex
 import sys
 import time
 from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
 from scheduler.api.type_names import NAMES, NODE, POD, POD_GROUP, ObjectType, find_type
-from scheduler.cli import groups, local_profile, remote
+from scheduler.cli import groups, local_profile, remote, room_offer
 from scheduler.cli.errors import FAILED, OK, complain, note, warn
 from scheduler.cli.parsers import add_command
 
@@ -292,18 +291,6 @@ def _print(namespace: argparse.Namespace, explanation: PodExplanation) -> int:
     from scheduler.explain.explanation import story
 
     groups.print_view(namespace, explanation, lambda view: story(view, asked=namespace.node))
-    if namespace.output == "table" and (line := _make_room_command(namespace, explanation)):
-        print(f"\nTo plan moves that make room for it:\n  {line}")
+    room_offer.offer_for_pod(namespace, explanation)
     known = explanation.decision is not None or explanation.evaluation is not None or explanation.scheduler
     return OK if known or explanation.pod.placement else FAILED
-
-
-def _make_room_command(flags: argparse.Namespace, explanation: PodExplanation) -> str:
-    """Return the command that plans moves for a pod outside any gang that lacks resources, or ""."""
-    reasons = explanation.evaluation.why_not if explanation.evaluation is not None else None
-    if reasons is None or explanation.pod.pod_group or reasons.nearest is None or not reasons.nearest.lacks:
-        return ""
-    given = [f"--{name}={value}" for name in ("kubeconfig", "context", "config") if (value := getattr(flags, name))]
-    given += [f"--feature-gates={gates}" for gates in flags.feature_gates]
-    line = shlex.join(["berth", "simulate", "--from-cluster", *given, "--make-room", f"pod/{explanation.pod.pod}"])
-    return line if line.isprintable() else ""

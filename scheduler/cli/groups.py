@@ -7,7 +7,7 @@ import sys
 from functools import cache, partial
 from typing import TYPE_CHECKING, Final, TypeVar
 
-from scheduler.cli import local_profile, remote
+from scheduler.cli import local_profile, remote, room_offer
 from scheduler.cli.errors import FAILED, OK, complain, note, warn
 from scheduler.config.volcano.types import DEFAULT_SCHEDULER_NAME
 from scheduler.escaping import escape_message
@@ -87,9 +87,12 @@ async def explain_group(flags: argparse.Namespace) -> int:
         return (await load_gangs(flags)).group(*key, *api_group)
 
     try:
-        return print_view(flags, await _query_or_evaluate(flags, query, local), group_parts)
+        group = await _query_or_evaluate(flags, query, local)
     except AmbiguousGroupError as exc:
         return complain(f"{exc}: {_QUALIFY}", code=FAILED)
+    print_view(flags, group, group_parts)
+    room_offer.offer_for_group(flags, group)
+    return OK
 
 
 async def fetch(

@@ -155,7 +155,8 @@ def _add_configuration(group: argparse._ArgumentGroup) -> None:
         action="append",
         default=[],
         metavar="FILE",
-        help="a Volcano scheduler.conf or its ConfigMap, for PodGroups, Queues and Jobs; pass two to compare them",
+        help="a Volcano scheduler.conf or its ConfigMap, for PodGroups, Queues and Jobs; "
+        "the word default selects that of Volcano's chart; pass two to compare them",
     )
     group.add_argument(
         "--volcano-scheduler-name",

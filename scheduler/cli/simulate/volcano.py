@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
@@ -9,7 +10,8 @@ from msgspec.structs import replace
 from scheduler.cli.errors import warn
 from scheduler.cli.simulate.inputs import UsageError, read_declared
 from scheduler.cli.simulate.snapshot import save_snapshot
-from scheduler.config.volcano.load import load_conf
+from scheduler.config.volcano.load import DEFAULT_CONF, load_conf, parse_conf
+from scheduler.config.volcano.types import CHART_CONF, VolcanoConf
 from scheduler.simulate.volcano.inputs import check_objects, trim_objects, with_volcano_kinds
 from scheduler.simulate.whatif.parse import parse_scale
 from scheduler.simulate.whatif.scale import Scale
@@ -28,12 +30,16 @@ if TYPE_CHECKING:
 
 def with_confs(configs: list[Given], paths: list[str]) -> list[Given]:
     """Pair the configurations with the confs; a single one applies to both sides. Raises ConfigError."""
-    confs = {path: load_conf(path) for path in paths}
+    confs = {path: _load(path) for path in paths}
     for conf in confs.values():
         for warning in conf.warnings:
             warn(warning)
     sides = (0, -1)[: max(len(configs), len(paths))]
     return [replace(configs[side], volcano=confs[paths[side]]) for side in sides]
+
+
+def _load(path: str) -> VolcanoConf:
+    return parse_conf(DEFAULT_CONF) if path == CHART_CONF and not Path(path).exists() else load_conf(path)
 
 
 def save_trimmed(

@@ -7,6 +7,8 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any, Final
 
+CHART_CONF: Final = "default"
+"""The value of `berth simulate --volcano-conf` that stands for the conf of Volcano's chart."""
 DEFAULT_SCHEDULER_NAME: Final = "volcano"
 
 
