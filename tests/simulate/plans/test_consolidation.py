@@ -29,13 +29,13 @@ def pod(name: str, on: str, cpu: int = 1, meta: Object | None = None, spec: Obje
         "apiVersion": "v1",
         "kind": "Pod",
         "metadata": {"name": name, "labels": {"app": "web"}, "ownerReferences": [owner], **(meta or {})},
-        "spec": {"nodeName": on, "containers": containers, **(spec or {})},
+        "spec": {"nodeName": on, "schedulerName": "default-scheduler", "containers": containers, **(spec or {})},
         "status": {"phase": "Running"},
     }
 
 
-def budget(name: str, minimum: int) -> Object:
-    spec = {"minAvailable": minimum, "selector": {"matchLabels": {"app": "web"}}}
+def budget(name: str, minimum: int, app: str = "web") -> Object:
+    spec = {"minAvailable": minimum, "selector": {"matchLabels": {"app": app}}}
     return {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": name}, "spec": spec}
 
 
@@ -111,36 +111,68 @@ def test_conflicting_flags_are_refused(run: Run) -> None:
     assert "--consolidate cannot be combined with --fill" in run.err
 
 
-def violations(pods: list[Object], steps: list[Object]) -> set[str]:
-    """Apply the steps to the pods, and return the broken rules."""
-    where = {each["metadata"]["name"]: each["spec"]["nodeName"] for each in pods}
+BLOCKERS = [
+    ("karpenter.sh/do-not-disrupt", "true"),
+    ("karpenter.sh/do-not-evict", "true"),
+    (f"{CA}/safe-to-evict", "false"),
+    ("descheduler.alpha.kubernetes.io/prefer-no-eviction", ""),
+]
+
+
+def violations(pods: list[Object], budgets: list[Object], steps: list[Object]) -> set[str]:
+    """Apply the steps to the pods, which are all ready, and return the broken rules."""
+    by_name = {each["metadata"]["name"]: each for each in pods}
+    where = {name: each["spec"]["nodeName"] for name, each in by_name.items()}
     used, emptied, found = set(where.values()), {step["node"] for step in steps}, set()
-    pinned = {each["metadata"]["name"] for each in pods if "annotations" in each["metadata"]}
     for move in (move for step in steps for move in step["moves"]):
         where[name := move["pod"].removeprefix("default/")] = move["to"]
-        found |= {"pinned"} if name in pinned else set()
+        meta = by_name[name]["metadata"]
+        if any(each in BLOCKERS for each in meta.get("annotations", {}).items()):
+            found.add("annotation")
+        limits = [each["spec"] for each in budgets if each["spec"]["selector"]["matchLabels"] == meta["labels"]]
+        others = sum(each["metadata"]["labels"] == meta["labels"] for each in pods) - 1
+        if limits[1:] or any(others < each["minAvailable"] for each in limits):
+            found.add("budget")
     load = dict.fromkeys(where.values(), 0)
-    for each in pods:
-        load[where[each["metadata"]["name"]]] += each["spec"]["containers"][0]["resources"]["requests"]["cpu"]
+    for name, each in by_name.items():
+        load[where[name]] += each["spec"]["containers"][0]["resources"]["requests"]["cpu"]
     found |= {"overcommitted"} if max(load.values()) > 8 else set()
     return found | (set() if load.keys() == used - emptied else {"not empty"})
 
 
-@pytest.mark.parametrize("seed", range(10))
-def test_plans_for_generated_clusters_keep_the_rules(run: Run, seed: int) -> None:
-    chance = random.Random(seed)
-    pods = [
-        pod(f"p{n}-{i}", f"n{n}", chance.randint(1, 2), PINNED if chance.random() < 0.1 else None)
-        for n in range(10)
-        for i in range(chance.randint(1, 3))
-    ]
-    plan = plan_of(run, write(run, [*(node(f"n{n}") for n in range(12)), *pods]))
+def generated(seed: int) -> tuple[list[Object], list[Object]]:
+    """Return pods on ten nodes, and budgets. That of app0 allows no eviction, and those of two others allow one."""
+    chance, pods = random.Random(seed), []
+    for on in range(10):
+        for index in range(chance.randint(1, 3)):
+            annotation = chance.choice(BLOCKERS) if chance.random() < 0.1 else (f"{CA}/safe-to-evict", "true")
+            meta = {"labels": {"app": f"app{len(pods) % 8}"}, "annotations": dict([annotation])}
+            pods.append(pod(f"p{on}-{index}", f"n{on}", chance.randint(1, 2), meta))
+    return pods, [budget(f"app{app}", len(pods[app::8]) - bool(app), f"app{app}") for app in range(3)]
+
+
+def steps_for(run: Run, objects: list[Object]) -> list[Object]:
+    plan = plan_of(run, write(run, [*(node(f"n{n}") for n in range(12)), *objects]))
     assert plan["steps"]
     assert len(plan["steps"]) + len(plan["stays"]) == 10
-    assert not violations(pods, plan["steps"])
+    return list(plan["steps"])
+
+
+@pytest.mark.parametrize("seed", range(10))
+def test_plans_for_generated_clusters_keep_the_rules(run: Run, seed: int) -> None:
+    pods, budgets = generated(seed)
+    assert not violations(pods, budgets, steps_for(run, [*pods, *budgets]))
+
+
+def test_plans_that_were_not_shown_the_rules_break_them(run: Run) -> None:
+    found: set[str] = set()
+    for pods, budgets in map(generated, range(3)):
+        bare = [each | {"metadata": each["metadata"] | {"annotations": {}}} for each in pods]
+        found |= violations(pods, budgets, steps_for(run, bare))
+    assert found == {"annotation", "budget"}
 
 
 def test_the_checker_finds_each_violation() -> None:
     steps = [{"node": "a", "moves": [{"pod": "default/p", "to": "b"}]}]
     pods = [pod("p", "a", 4, PINNED), pod("q", "a"), pod("r", "b", 8)]
-    assert violations(pods, steps) == {"pinned", "overcommitted", "not empty"}
+    assert violations(pods, [budget("all", 3)], steps) == {"annotation", "budget", "overcommitted", "not empty"}

@@ -9,19 +9,16 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from tests.simulate.plans.test_consolidation import Object, node, pod, write
+from tests.simulate.plans.objects import GANGS, HALF_FULL, gang, pending
+from tests.simulate.plans.test_consolidation import PINNED, Object, budget, node, pod, write
 
 if TYPE_CHECKING:
     from tests.cli.runs import Run
 
-HALF_FULL = [*(node(name) for name in "abcd"), *(pod(f"on-{name}", name, 4) for name in "abcd")]
-
-
-def pending(name: str, cpu: int, meta: Object | None = None, spec: Object | None = None) -> Object:
-    return pod(name, "", cpu, meta, spec) | {"status": {}}
-
 
 def room_plan(run: Run, objects: list[Object], goal: str | list[Object], *flags: str) -> Object:
+    if not isinstance(goal, str):  # As for --fill, templates belong to the input.
+        objects = [*objects, *(each for each in goal if each["kind"] == "ResourceClaimTemplate")]
     target = goal if isinstance(goal, str) else run.write("goal.yaml", "\n---\n".join(map(json.dumps, goal)))
     assert run("-f", write(run, objects), "--make-room", target, "-o", "json", *flags) == 0, run.err
     plan: Object = json.loads(run.out)
@@ -42,40 +39,50 @@ def test_a_pending_pod_that_could_take_the_room_is_named(run: Run) -> None:
     assert "default/rival could take the room" in plan["summary"]
 
 
-@pytest.mark.parametrize("kind", ["kubernetes", "coscheduling", "volcano"])
+@pytest.mark.parametrize("kind", GANGS)
 def test_room_is_made_for_a_whole_gang(run: Run, kind: str) -> None:
-    conf = run.write("conf", "actions: enqueue, allocate\ntiers: [{plugins: [{name: gang}, {name: predicates}]}]")
-    version, group, meta, spec, flags = {
-        "kubernetes": (
-            "scheduling.k8s.io/v1beta1",
-            {"schedulingPolicy": {"gang": {"minCount": 2}}},
-            {},
-            {"schedulingGroup": {"podGroupName": "g"}},
-            ["--feature-gates", "GenericWorkload=true"],
-        ),
-        "coscheduling": (
-            "scheduling.x-k8s.io/v1alpha1",
-            {"minMember": 2},
-            {"labels": {"scheduling.x-k8s.io/pod-group": "g"}},
-            {},
-            [
-                *("--set", "profiles[0].plugins.multiPoint.enabled[Coscheduling].weight=0"),
-                *("--set", "profiles[0].plugins.queueSort={enabled: [{name: Coscheduling}], disabled: [{name: '*'}]}"),
-            ],
-        ),
-        "volcano": (
-            "scheduling.volcano.sh/v1beta1",
-            {"minMember": 2},
-            {"annotations": {"scheduling.k8s.io/group-name": "g"}},
-            {"schedulerName": "volcano"},
-            ["--volcano-conf", conf],
-        ),
+    flags = {
+        "kubernetes": ["--feature-gates", "GenericWorkload=true"],
+        "coscheduling": [
+            *("--set", "profiles[0].plugins.multiPoint.enabled[Coscheduling].weight=0"),
+            *("--set", "profiles[0].plugins.queueSort={enabled: [{name: Coscheduling}], disabled: [{name: '*'}]}"),
+        ],
+        "volcano": ["--volcano-conf", "default"],
     }[kind]
-    gang = [{"apiVersion": version, "kind": "PodGroup", "metadata": {"name": "g"}, "spec": group}]
-    gang += [pending(name, 8, meta, spec) for name in ("m0", "m1")]
-    for objects, goal in ((HALF_FULL, gang), ([*HALF_FULL, *gang], "podgroup/g")):
+    for objects, goal in ((HALF_FULL, gang(kind)), ([*HALF_FULL, *gang(kind)], "podgroup/g")):
         plan = room_plan(run, objects, goal, *flags)
         assert (plan["moves"], plan["provenMinimum"]) == (2, True), plan["summary"]
+
+
+PORT = {"containers": [{"name": "c", "ports": [{"containerPort": 80, "hostPort": 80}]}]}
+APART = {"labelSelector": {"matchLabels": {"app": "web"}}, "topologyKey": "host"}
+
+
+@pytest.mark.parametrize(
+    ("spec", "words"),
+    [
+        (PORT, "host ports"),
+        ({"affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [APART]}}}, "affinity"),
+    ],
+)
+def test_obstacles_that_are_not_searched_are_named(run: Run, spec: Object, words: str) -> None:
+    objects = [node("a", labels={"host": "a"}), node("b"), pod("p", "a", spec=PORT)]
+    plan = room_plan(run, objects, [pending("big", 1, spec=spec | {"nodeSelector": {"host": "a"}})])
+    assert f"{words}, so a plan may exist" in plan["summary"]
+
+
+def test_a_pod_that_must_stay_is_not_moved(run: Run) -> None:
+    objects = [node("a"), node("b"), pod("p", "a", 2, PINNED), pod("q", "b"), pod("r", "b")]
+    plan = room_plan(run, objects, [pending("big", 8)])
+    assert {step["moves"][0]["pod"] for step in plan["steps"]} == {"default/q", "default/r"}
+    plan = room_plan(run, [*objects, budget("all", 3)], [pending("big", 8)])
+    assert plan["summary"] == "No allowed moves make room for default/big."
+    assert "PodDisruptionBudget default/all" in plan["stays"]["b"]
+
+
+def test_a_pod_that_only_the_simulation_placed_is_not_moved(run: Run) -> None:
+    plan = room_plan(run, [node("a"), node("b"), pod("p", "a", 4, PINNED), pending("new", 4)], [pending("big", 8)])
+    assert (plan["moves"], plan["stays"]["b"]) == (0, "default/new is not running there yet")
 
 
 def fewest_moves(pods: list[tuple[int, int]], wanted: int) -> int | None:
