@@ -105,9 +105,10 @@ class RoomMaking:
     async def plan(self, title: str, progress: Progress) -> Plan:
         """Return the plan. It is a proven minimum if no arrangement with fewer moves has enough resources."""
         proven, problem, cut_short = self._sees_all, "", 0
+        domains = self._topology_domains()
         for moves in range(_MAX_MOVES + 1):
             progress(f"searching for plans with {counted(moves, 'move')}", 0, None)
-            search = RoomSearch(self._free, self._movable, self._devices)
+            search = RoomSearch(self._free, self._movable, self._devices, domains)
             found = (each for each in search.arrangements(self._todo, moves) if len(each) == len(self._todo) + moves)
             for arrangement in (arrangements := list(islice(found, _MAX_TRIALS if moves else 1))):
                 steps, problem = await self._verify(arrangement) if moves else ([], self._refusal())
@@ -137,11 +138,17 @@ class RoomMaking:
         """Return the goal's obstacles that a move could remove, but that the search ignores."""
         rejecting = {name for pod in self._goal for name in self._survey(pod).codes}
         found = [words for name, words in _UNSEARCHED.items() if name in rejecting]
-        groups = self._rehearsal.world.of(POD_GROUPS.resource.type)
-        stored = (groups.get((key_of(pod)[0], groups_of(pod).get(KUBERNETES_GANGS, ""))) for pod in self._goal)
-        if any(POD_GROUPS.read(group).topology_key for group in filter(None, stored)):
-            found.append("a gang's topology constraint")
         return found if self._sees_all else [*found, "devices that several nodes can use"]
+
+    def _topology_domains(self) -> list[str | None]:
+        """Return each row's value of the goal's topology key, None if it lacks one, and "" if there is no key."""
+        world = self._rehearsal.world
+        groups = {(key_of(pod)[0], groups_of(pod).get(KUBERNETES_GANGS, "")) for pod in self._goal}
+        stored = world.of(POD_GROUPS.resource.type).get(groups.pop()) if len(groups) == 1 else None
+        if stored is None or not (key := POD_GROUPS.read(stored).topology_key):
+            return [""] * self._size
+        values = {row: world.nodes["", name].metadata.labels.get(key) for row, name in self._names.items()}
+        return [values.get(row) for row in range(self._size)]
 
     def _item(self, pod: Pod, row: int) -> Item:
         info = self._info(pod)

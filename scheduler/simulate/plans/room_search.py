@@ -40,10 +40,15 @@ Arrangement = tuple[tuple[Item, int], ...]
 class RoomSearch:
     """A depth-first search. `free` is int64[nodes, resources], and `movable` has each node's movable pods.
 
+    All pending pods go to nodes with the same value in `domains`, other than None.
     `limited` is whether it skipped an arrangement because of its number of moves.
     """
 
-    def __init__(self, free: Amounts, movable: Sequence[Sequence[Item]], devices: DeviceTrials) -> None:
+    def __init__(
+        self, free: Amounts, movable: Sequence[Sequence[Item]], devices: DeviceTrials, domains: Sequence[str | None]
+    ) -> None:
+        self._domains = np.array(domains, object)
+        self._has_domain = np.array([value is not None for value in domains])
         self._free, self._movable, self._devices = free.copy(), movable, devices
         self._spare = np.array([sum((item.amounts for item in items), 0 * free[0]) for items in movable])
         self._arrived: list[tuple[int, Claims]] = []
@@ -68,7 +73,7 @@ class RoomSearch:
             yield done
             return
         item = todo[0]
-        for row, victims in self._options(item, moves):
+        for row, victims in self._options(item, moves, done):
             arrived = [(row, item.claims)] if item.claims else []
             change = sum((victim.amounts for victim in victims), -item.amounts)
             self._free[row] += change
@@ -83,13 +88,15 @@ class RoomSearch:
             if found and item.row >= 0:  # The scheduler chooses the target, so another one is the same plan.
                 return
 
-    def _options(self, item: Item, moves: int) -> Iterator[tuple[int, tuple[Item, ...]]]:
+    def _options(self, item: Item, moves: int, done: Arrangement) -> Iterator[tuple[int, tuple[Item, ...]]]:
         """Yield each node for a pod with the pods that must leave it: fewer pods first, and fuller nodes first."""
         needs = item.amounts > 0
         lacks = (item.amounts - self._free)[:, needs]
         allowed = item.allowed() & (self._spare[:, needs] >= lacks).all(axis=1)
         if item.row >= 0:
             allowed[item.row] = False
+        else:  # `done` starts with a pending pod.
+            allowed &= self._domains == self._domains[done[0][1]] if done else self._has_domain
         fits = (lacks <= 0).all(axis=1) & self._with_devices(item)
         for row in sorted(np.flatnonzero(allowed & fits).tolist(), key=lambda each: -int(lacks[each, 0])):
             self._work += 1

@@ -54,6 +54,17 @@ def test_room_is_made_for_a_whole_gang(run: Run, kind: str) -> None:
         assert (plan["moves"], plan["provenMinimum"]) == (2, True), plan["summary"]
 
 
+def test_a_gang_gets_its_room_in_one_domain(run: Run) -> None:
+    """The nodes b and d are empty, but only a and b are in one rack."""
+    nodes = [node(name, labels={"rack": rack}) for name, rack in zip("abcd", "1123", strict=True)]
+    group, *members = gang("kubernetes")
+    group = group | {"spec": group["spec"] | {"schedulingConstraints": {"topology": [{"key": "rack"}]}}}
+    objects = [*nodes, node("no-rack"), pod("p", "a"), pod("q", "a"), pod("r", "c"), group, *members]
+    gates = "--feature-gates=GenericWorkload=true,TopologyAwareWorkloadScheduling=true"
+    plan = room_plan(run, objects, "podgroup/g", gates)
+    assert ([step["node"] for step in plan["steps"]], plan["provenMinimum"]) == (["a", "a"], True), plan["summary"]
+
+
 PORT = {"containers": [{"name": "c", "ports": [{"containerPort": 80, "hostPort": 80}]}]}
 APART = {"labelSelector": {"matchLabels": {"app": "web"}}, "topologyKey": "host"}
 
