@@ -75,6 +75,7 @@ def run_plan(
     schedulers = {profile.scheduler_name for profile in given.config.profiles}
     schedulers |= {NAME} if given.takes_all else set()
     schedulers |= {namespace.volcano_scheduler_name} if given.volcano is not None else set()
+    pending = {"/".join(key) for key, pod in world.pods.items() if not pod.spec.node_name}
     simulation = setting.of_world(world, given)
 
     async def run() -> Plan:
@@ -87,6 +88,9 @@ def run_plan(
             else:
                 plan = await _make_room(setting, simulation, rehearsal, rules, progress)
         doubts = [*_input_doubts(setting, world), *_move_doubts(plan, rehearsal.world, configs[0])]
+        if unplaced := [move.pod for step in plan.steps for move in step.moves if move.pod in pending]:
+            message = "not on a node yet, so the plan moves them from where the simulation placed them"
+            doubts.append(Finding(FindingKind.NOT_SIMULATED, abbreviated(unplaced), message))
         checks.extend(list(dict.fromkeys(doubts)))
         return plan
 

@@ -7,7 +7,7 @@ from typing import Final
 import msgspec
 
 RUNS: Final = 5
-"""The number of consecutive simulations, with different ties, in which a plan must hold."""
+"""The least number of consecutive simulations, with different ties, in which a plan must hold."""
 
 
 class Move(msgspec.Struct, frozen=True):
@@ -28,11 +28,12 @@ class Plan(msgspec.Struct, frozen=True, rename="camel", kw_only=True):
     """Steps that held in each of `runs` simulations, and the shell commands that perform them.
 
     `stays` has the reason for each node that is not emptied. `undo` uncordons the nodes that `commands` cordon.
+    A consolidation makes no claim about the minimum, and leaves `proven_minimum` out.
     """
 
     summary: str
     moves: int = 0
-    proven_minimum: bool = False
+    proven_minimum: bool | msgspec.UnsetType = False
     steps: tuple[Step, ...] = ()
     runs: int = 0
     already_empty: tuple[str, ...] = ()

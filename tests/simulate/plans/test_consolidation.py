@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from scheduler.simulate.plans import consolidation
 from tests.cli.runs import CONFIG, Run
 
 Object = dict[str, Any]
@@ -63,6 +64,44 @@ def test_commands_cordon_drain_and_wait(run: Run) -> None:
         "kubectl wait replicaset/web --namespace=default '--for=jsonpath={.status.readyReplicas}=1' --timeout=10m",
     ]
     assert plan["undo"] == ["kubectl uncordon a spare"]
+    assert plan["runs"] == 20
+    assert "provenMinimum" not in plan
+
+
+def contested(run: Run) -> str:
+    """Write a cluster in which the large pods of a prefer the only room that the small pod of b can use."""
+    term = {"weight": 100, "preference": {"matchExpressions": [{"key": "ssd", "operator": "Exists"}]}}
+    prefers = {"affinity": {"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [term]}}}
+    nodes = [node("a"), node("b"), node("ssd", labels={"ssd": "yes"}, **PINNED), node("plain", **PINNED)]
+    large = [pod(name, "a", 2, spec=prefers) for name in ("large1", "large2")]
+    small = pod("small", "b", spec={"nodeSelector": {"ssd": "yes"}})
+    return write(run, [*nodes, *large, small, pod("x", "ssd", 4), pod("y", "plain", 4)])
+
+
+def test_a_node_that_fails_a_verification_is_drained_earlier(run: Run) -> None:
+    assert [step["node"] for step in plan_of(run, contested(run))["steps"]] == ["b", "a"]
+
+
+def test_a_node_that_fails_is_dropped_when_the_effort_is_spent(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(consolidation, "_EFFORT", 1)
+    plan = plan_of(run, contested(run))
+    assert [step["node"] for step in plan["steps"]] == ["a"]
+    assert plan["stays"]["b"].startswith("in some simulations of the plan, default/small would fit on no other node")
+
+
+def test_a_reason_names_no_pod_of_another_node(run: Run) -> None:
+    pods = [pod("p", "a", 3), pod("q", "b"), pod("r", "b"), pod("fixed", "c", 6)]
+    plan = plan_of(run, write(run, [node("a"), node("b"), node("c", **PINNED), *pods]))
+    assert [step["node"] for step in plan["steps"]] == ["a"]
+    assert plan["stays"]["b"] == "its room is needed for the pods of other nodes"
+
+
+def test_moving_a_pending_pod_gives_a_warning(run: Run) -> None:
+    nodes = [node("a"), node("b", **PINNED)]
+    plan_of(run, write(run, [*nodes, pod("fixed", "b", 5), pod("p", "a")]))
+    assert "not on a node yet" not in run.err
+    plan_of(run, write(run, [*nodes, pod("fixed", "b", 5), pod("p", "") | {"status": {}}]))
+    assert "default/p: not on a node yet" in run.err
 
 
 @pytest.mark.parametrize("snapshot", [False, True])
