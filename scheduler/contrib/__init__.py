@@ -1,1 +1,1 @@
-"""The plugins of kubernetes-sigs/scheduler-plugins. They import nothing of Berth but `scheduler.sdk`."""
+"""LeastStranded, and the plugins of kubernetes-sigs/scheduler-plugins. Of Berth, they import only `scheduler.sdk`."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from functools import lru_cache
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
@@ -27,6 +28,7 @@ if TYPE_CHECKING:
     from scheduler.cache.state import ClusterState
     from scheduler.devices.node_groups import Int64s, Rows
     from scheduler.devices.pools import PoolView
+    from scheduler.devices.usage import Use
 
 Floats = npt.NDArray[np.float64]
 
@@ -38,6 +40,8 @@ _MAX_SELECTORS: Final = 512
 """Characters. With `_MAX_HARDWARE`, it bounds the time that one tenant's selectors add to another's attempt."""
 _LOOPS: Final = ("all(", "exists(", "exists_one(", "existsOne(", "map(", "filter(", "transform", "sortBy(", "range(")
 _MILLI: Final = 10**6
+_NOTHING: Final = 0.25 / WHOLE
+"""Stands in for a divisor of 0, so that the capacity sets no limit."""
 
 
 class FreeDevice(NamedTuple):
@@ -63,6 +67,15 @@ class DeviceMatch(NamedTuple):
     takes: Floats
 
 
+class DeviceRequests:
+    """One or more matches, joined for `FreeDevices.room`. `hardware` is int[row, request]."""
+
+    def __init__(self, matches: Sequence[DeviceMatch]) -> None:
+        offsets = np.cumsum([0, *(len(match.takes) for match in matches[:-1])])
+        self.hardware: Rows = np.stack([match.hardware for match in matches], axis=1) + offsets
+        self.inverses: Floats = 1 / np.maximum(np.concatenate([match.takes for match in matches]), _NOTHING)
+
+
 class DeviceRoom(NamedTuple):
     """For each node and request: how often one device's share of it fits, and what is free on the devices where it
     fits, in thousandths of a device. Both are float[node, request] with whole values.
@@ -82,7 +95,7 @@ class FreeDevices:
         self._views: list[list[PoolView]] = []
         self._hardware: dict[frozenset[str] | None, tuple[Rows, list[int]]] = {}
         self._total: Floats = np.zeros((0, 0, 1))
-        self._free: Floats = self._total
+        self._free = self._scales = self._total
         self._stamps: Int64s = np.zeros(0, np.int64)
 
     @property
@@ -101,7 +114,7 @@ class FreeDevices:
             self._read_inventory()
         stamps = self._devices.groups.stamps()
         for row in np.flatnonzero(stamps != self._stamps).tolist():
-            self._free[row] = self._amounts(row, ())
+            self._update(row)
         self._stamps = stamps
         return stamps
 
@@ -140,14 +153,18 @@ class FreeDevices:
         chosen = fits & (fits.cumsum(1) <= np.reshape(counts, (-1, 1)))
         amounts[chosen] -= takes[chosen]
 
-    def room(self, amounts: Floats, rows: Rows, matches: DeviceMatch) -> DeviceRoom:
-        """Return the room in `amounts` for the requests that `stacked` has joined."""
-        total = self._total[rows]
-        share = np.floor(np.where(total > 0, WHOLE * amounts / np.maximum(total, 1), WHOLE).min(2))
-        # A request that takes nothing from a capacity is not limited by it.
-        fitting = (amounts[:, None] + 0.5) / np.maximum(matches.takes[matches.hardware[rows]], 0.5 / WHOLE)
-        slots = np.floor(fitting.min(3)).clip(0, WHOLE)
-        return DeviceRoom(slots.sum(2), np.einsum("nrd,nd->nr", slots > 0, share))
+    def room(self, amounts: Floats, rows: Rows, requests: DeviceRequests) -> DeviceRoom:
+        """Return the room in `amounts` for each of the requests."""
+        slots: Floats | float = WHOLE
+        share: Floats | float = WHOLE
+        hardware, scales = requests.hardware[rows], self._scales[rows]
+        for capacity in range(amounts.shape[2]):  # There is usually one, over which NumPy would reduce slowly.
+            left = amounts[:, :, capacity] + 0.5
+            slots = np.minimum(slots, left[:, None] * requests.inverses[hardware, :, capacity])
+            share = np.minimum(share, left * scales[:, :, capacity])
+        slots = np.floor(slots)
+        free = np.einsum("nrd,nd->nr", np.minimum(slots, 1), np.floor(share))
+        return DeviceRoom(np.einsum("nrd->nr", slots), free)
 
     def _own_pools(self, row: int) -> list[PoolView]:
         inventory, node = self._devices.inventory, self._state.nodes.objects[row]
@@ -163,13 +180,28 @@ class FreeDevices:
             counters = free_counters(view, uses) if view.counters else {}
             for entry, needs in zip(view.devices, view.layout.consumption, strict=True):
                 device, own = entry.device, uses.get(entry.device.name, ())
-                if own:
-                    available = device.allow_multiple_allocations and all(use.consumed is not None for use in own)
-                else:
-                    available = all(counters[counter] >= amount for counter, amount in needs.items())
-                used = total_consumed(own)
-                free = {name: (_nanos(c.value) - used.get(name, 0)) // _MILLI for name, c in device.capacity.items()}
+                fits = all(counters[counter] >= amount for counter, amount in needs.items())
+                available, free = _is_shared(device, own) if own else fits, _left(device, own)
                 yield FreeDevice(*view.id, device, available, free if available else dict.fromkeys(free, 0))
+
+    def _update(self, row: int) -> None:
+        """Store what is free on a node. Unless its pools have counters, only the devices in use are visited."""
+        views, free, offset = self._views[row], self._free[row], 0
+        if any(view.counters for view in views):
+            free[:] = self._amounts(row, ())
+            return
+        free[:] = self._total[row]
+        for view in views:
+            for name, uses in self._devices.usage.of(view.id).items():
+                if (index := view.indices.get(name)) is None or offset + index >= len(free):
+                    continue
+                device = view.devices[index].device
+                if not _is_shared(device, uses):
+                    free[offset + index] = 0
+                    continue
+                for capacity, amount in enumerate(_left(device, uses).values()):
+                    free[offset + index, capacity] = amount
+            offset += len(view.devices)
 
     def _amounts(self, row: int, without: Collection[Name] | None) -> Floats:
         """Return float[device, capacity]. A device that cannot be shared has one capacity, of 1."""
@@ -178,7 +210,7 @@ class FreeDevices:
             if not each.available:
                 continue
             if _is_divisible(each.device):
-                amounts[position, : len(each.free)] = [max(amount, 0) for amount in each.free.values()]
+                amounts[position, : len(each.free)] = list(each.free.values())
             else:
                 amounts[position, 0] = 1
         return amounts
@@ -193,6 +225,7 @@ class FreeDevices:
         hardware, samples = self._hardware_for(frozenset())
         if samples:
             self._total = np.array([self._amounts(row, None) for row in samples])[hardware]
+        self._scales = WHOLE / np.maximum(self._total, _NOTHING)
         self._free, self._stamps = self._total.copy(), np.full(size, -1, np.int64)
         self._version = self.version
 
@@ -222,13 +255,6 @@ class FreeDevices:
             offset += len(view.devices)
 
 
-def stacked(matches: Sequence[DeviceMatch]) -> DeviceMatch:
-    """Join one or more matches for `FreeDevices.room`. The result's `hardware` is int[row, request]."""
-    offsets = np.cumsum([0, *(len(match.takes) for match in matches[:-1])])
-    hardware = np.stack([match.hardware for match in matches], axis=1) + offsets
-    return DeviceMatch(hardware, np.concatenate([match.takes for match in matches]))
-
-
 def free_devices(state: ClusterState) -> FreeDevices:
     """Return the view for a cluster state, which all plugins share."""
     view: FreeDevices | None = state.indexes.get(FreeDevices)
@@ -241,6 +267,16 @@ def _is_divisible(device: Device) -> bool:
     return device.allow_multiple_allocations and bool(device.capacity)
 
 
+def _is_shared(device: Device, uses: Sequence[Use]) -> bool:
+    return device.allow_multiple_allocations and all(use.consumed is not None for use in uses)
+
+
+def _left(device: Device, uses: Sequence[Use]) -> dict[str, int]:
+    used = total_consumed(uses)
+    return {name: max(_nanos(each.value) - used.get(name, 0), 0) // _MILLI for name, each in device.capacity.items()}
+
+
+@lru_cache(maxsize=1024)
 def _nanos(quantity: str) -> int:
     try:
         return nanos(quantity)

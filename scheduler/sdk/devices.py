@@ -2,7 +2,7 @@
 
 from scheduler.api.devices import DeviceClass, ExactDeviceRequest, ResourceClaim
 from scheduler.devices.classes import class_for, may_be_backed
-from scheduler.devices.free import WHOLE, DeviceMatch, DeviceRoom, FreeDevice, FreeDevices, free_devices, stacked
+from scheduler.devices.free import WHOLE, DeviceMatch, DeviceRequests, DeviceRoom, FreeDevice, FreeDevices, free_devices
 from scheduler.plugins.dynamic_resources.kinds import CLAIMS, CLASSES
 from scheduler.plugins.dynamic_resources.kinds import WATCHES as DEVICE_KINDS
 
@@ -13,6 +13,7 @@ __all__ = [
     "WHOLE",
     "DeviceClass",
     "DeviceMatch",
+    "DeviceRequests",
     "DeviceRoom",
     "ExactDeviceRequest",
     "FreeDevice",
@@ -21,5 +22,4 @@ __all__ = [
     "class_for",
     "free_devices",
     "may_be_backed",
-    "stacked",
 ]

@@ -27,9 +27,12 @@ _FIXED: Final = int(sdk.Change.NODE | sdk.Change.LABELS | sdk.Change.TAINTS | sd
 
 
 class _Table(NamedTuple):
-    """Results of `Usable.of`, and for each row the `Losses` clock at which they were computed."""
+    """What a shape takes from `Usable.of`, and for each row the `Losses` clock at which that was computed.
 
-    usable: Floats
+    The last line is instead what stays free.
+    """
+
+    lost: Floats
     times: npt.NDArray[np.int64]
 
 
@@ -41,7 +44,8 @@ class Losses:
         self._version: Hashable = None
         self._supply = Supply(handle.state)
         self._usable: Usable | None = None
-        self._tables: dict[Shape | None, _Table] = {}
+        self._tables: dict[Shape, _Table] = {}
+        self._before = self._total = np.zeros(0)
         self._clock = self._position = 0
         self._changed = self._stamps = np.zeros(0, np.int64)
 
@@ -59,12 +63,18 @@ class Losses:
         changed = table.log.rows(self._position, int(sdk.Change.REQUESTED))
         if usable is None or changed is None or usable.entries != entries:
             self._usable, self._tables = None, {}  # in case the next line is interrupted
-            usable = self._usable = Usable(self._supply, entries)
+            usable = Usable(self._supply, entries)
+            self._before = usable.of(np.arange(table.size))
+            self._usable, self._total = usable, self._before.sum(1)
             self._changed = np.full(table.size, self._clock)
         else:
-            self._changed[changed] = self._changed[stamps != self._stamps] = self._clock
-        self._position, self._stamps = table.log.end, stamps
-        supply = self._table(usable, None, np.arange(table.size))[:-1].sum(1)
+            stale = stamps != self._stamps
+            stale[changed] = True
+            if len(rows := np.flatnonzero(stale)):
+                now = usable.of(rows)
+                self._total += (now - self._before[:, rows]).sum(1)
+                self._before[:, rows], self._changed[rows] = now, self._clock
+        self._position, self._stamps, supply = table.log.end, stamps, self._total[:-1]
         demand = usable.demand()
         demand[demand == 0] = _UNSEEN * max(demand.sum(), NODE)
         weights = demand / (supply + NODE) * (supply > 0)
@@ -73,22 +83,18 @@ class Losses:
     def of(self, shape: Shape, rows: Rows) -> Floats:
         """Return the weighted loss on each node, where `NODE * ALL_WEIGHTS` is all of the largest node."""
         usable, weights = self.sync()
-        before = self._tables[None].usable
-        after = self._table(usable, shape, rows)
-        lost: Floats = np.einsum("k,kn->n", weights, before[:-1]) - np.einsum("k,kn->n", weights, after[:-1])
-        lost += _PACKING * ALL_WEIGHTS * after[-1]
-        return lost[rows]
-
-    def _table(self, usable: Usable, after: Shape | None, rows: Rows) -> Floats:
-        """Return the usable capacity of all nodes. Only that of `rows` is current."""
-        size = len(self._changed)
-        table = self._tables.pop(after, None) or _Table(
-            np.zeros((len(usable.uses) + 1, size)), np.zeros(size, np.int64)
-        )
-        if len(self._tables) > max(_MAX_BYTES // max(table.usable.nbytes, 1 << 16), 1):
-            del self._tables[next(iter(self._tables))]
-        self._tables[after] = table
+        table = self._table(shape)
         if len(stale := rows[table.times[rows] < self._changed[rows]]):
-            table.usable[:, stale] = usable.of(stale, after)
-            table.times[stale] = self._clock
-        return table.usable
+            lost = usable.of(stale, shape)
+            lost[:-1] = self._before[:-1, stale] - lost[:-1]
+            table.lost[:, stale], table.times[stale] = lost, self._clock
+        total: Floats = np.einsum("k,kn->n", np.append(weights, _PACKING * ALL_WEIGHTS), table.lost)
+        return total[rows]
+
+    def _table(self, shape: Shape) -> _Table:
+        """Return a shape's table, and drop the least recently used one if there are too many."""
+        table = self._tables.pop(shape, None) or _Table(np.zeros_like(self._before), np.zeros_like(self._changed))
+        if self._tables and len(self._tables) >= _MAX_BYTES // max(table.lost.nbytes, 1 << 16):
+            del self._tables[next(iter(self._tables))]
+        self._tables[shape] = table
+        return table

@@ -19,13 +19,14 @@ _MAX_COUNT: Final = 8
 
 
 class Entry:
-    """A shape with its number of `pods`, and the `eligible` nodes for them."""
+    """A shape with its number of `pods`, the `eligible` nodes for them, and the exact milli-`cpu` of one of them."""
 
-    __slots__ = ("eligible", "pods", "shape")
+    __slots__ = ("cpu", "eligible", "pods", "shape")
 
     def __init__(self, shape: Shape, pod: sdk.PodInfo) -> None:
         self.shape = shape
         self.eligible = sdk.EligibleNodes(pod.shape.pod)
+        self.cpu = pod.usage.requests.get("cpu", 0)
         self.pods = 0
 
     @property
@@ -52,8 +53,9 @@ class Mix:
 
     def leaders(self) -> list[Entry]:
         """Return the entries with the most demand, in the order of their shapes."""
-        while self._changed:
-            self._recount(self._changed.pop())
+        for uid in self._changed:
+            self._recount(uid)
+        self._changed.clear()
         if self._leaders is None:
             self._leaders = [self._entries[shape] for shape in sorted(shape for _, shape in self._ranked[:LEADING])]
         return self._leaders

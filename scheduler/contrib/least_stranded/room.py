@@ -9,7 +9,7 @@ import numpy.typing as npt
 
 from scheduler import sdk
 from scheduler.contrib.least_stranded.shapes import Shape, claim_keys, request_key, request_of
-from scheduler.sdk.devices import ExactDeviceRequest, class_for, free_devices, may_be_backed, stacked
+from scheduler.sdk.devices import DeviceRequests, ExactDeviceRequest, class_for, free_devices, may_be_backed
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -66,7 +66,7 @@ class Room:
         self.free_lines = {key: self.lines[key] + len(matches) for key in matches}
         self._names, self._backed = names, {name: key for name, key in backed.items() if key in matches}
         self._indices = np.array([self._table.lookup(name) for name in names])[:, None]
-        self._matches = stacked(list(matches.values())) if matches else None
+        self._matches = DeviceRequests(list(matches.values())) if matches else None
 
     def total(self) -> Floats:
         """Return float[line, node] for all rows, as if no pod were running."""

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 NODE: Final = 100_000
 """All devices of the largest node. Amounts are whole numbers in this unit, so their sums are exact in any order."""
-_BY_COPIES: Final = 0.3
+_BY_COPIES: Final = 0.15
 """The part of the usable capacity that counts copies of a shape. The rest is all that is free, if one copy fits."""
 _LARGEST_NEEDS: Final = 0.9
 """The share of the largest node's CPU and memory that the pod which takes all its devices is assumed to need."""
@@ -48,10 +48,12 @@ class Usable:
 
     def __init__(self, supply: Supply, entries: Sequence[Entry]) -> None:
         self.entries, state = entries, supply.state
-        extended = sorted(name for name in state.nodes.resources if may_be_backed(name))
-        classes = sorted(each.metadata.name for each in state.objects.all(CLASSES.key))
-        offered = [name for name in extended if sdk.NodeView(state.nodes).allocatable(name).any()][:_MAX_KINDS]
-        keys = {name: class_key(name) for name in classes[:_MAX_KINDS]}
+        nodes, classes = sdk.NodeView(state.nodes), list(state.objects.all(CLASSES.key))
+        extended = {name for name in state.nodes.resources if may_be_backed(name) and nodes.allocatable(name).any()}
+        offered = sorted(extended | {name for each in classes if (name := each.spec.extended_resource_name)})
+        offered = offered[:_MAX_KINDS]
+        others = sorted(each.metadata.name for each in classes if not each.spec.extended_resource_name)
+        keys = {name: class_key(name) for name in others[:_MAX_KINDS]}
         self.room = Room(
             supply,
             ["cpu", "memory", *offered, *(name for entry in entries for name, _ in entry.shape.requests)],
@@ -63,7 +65,7 @@ class Usable:
         largest = [use for kind, line in lines.items() if (use := self._largest(kind, line)) is not None]
         self.uses = [use for entry in entries if (use := self._use(entry)) is not None] + largest
         self._largest_count = len(largest)
-        self._compile(sdk.NodeView(state.nodes))
+        self._compile(nodes)
 
     def of(self, rows: Rows, after: Shape | None = None, without: sdk.PodInfo | None = None) -> Floats:
         """Return float[use + 1, node]. The last line is all free capacity. See `Room.free` for the arguments."""
@@ -103,7 +105,7 @@ class Usable:
         if not total[line].any():
             return None
         node = total[:, np.lexsort(total[[memory, cpu, line]])[-1]]
-        needs = {each: max(_LARGEST_NEEDS * node[each], 1) for each in (cpu, memory)} | {line: node[line]}
+        needs = {each: _LARGEST_NEEDS * node[each] for each in (cpu, memory) if node[each]} | {line: node[line]}
         return Use({self.room.lines[PODS]: 1, **needs}, kind, line, node[line], node[line], None)
 
     def _use(self, entry: Entry) -> Use | None:

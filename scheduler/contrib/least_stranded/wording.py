@@ -72,8 +72,7 @@ def _kept(losses: Losses, pair: sdk.ScorePair, rows: Rows) -> str:
     amount = _amount(usable, use)
     if use.entry is None or use.size >= usable.room.total()[use.value, rows[worst]]:
         return f"a whole node with {amount} ({node})"
-    milli = dict(use.entry.shape.requests).get("cpu")
-    cpu = f" and about {exact_quantity('cpu', round(milli, -2) or milli)} CPU" if milli else ""
+    cpu = f" and about {exact_quantity('cpu', use.entry.cpu)} CPU" if use.entry.cpu else ""
     pods = "1 such pod" if use.entry.pods == 1 else f"{use.entry.pods:,} such pods"
     return f"room on {node} for a pod with {amount}{cpu} (the cluster has {pods})"
 
