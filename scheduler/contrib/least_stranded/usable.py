@@ -64,17 +64,16 @@ class Usable:
         lines |= {name: self.room.free_lines[key] for name, key in keys.items() if key in self.room.free_lines}
         largest = [use for kind, line in lines.items() if (use := self._largest(kind, line)) is not None]
         self.uses = [use for entry in entries if (use := self._use(entry)) is not None] + largest
-        self._largest_count = len(largest)
         self._compile(nodes)
 
     def of(self, rows: Rows, after: Shape | None = None, without: sdk.PodInfo | None = None) -> Floats:
-        """Return float[use + 1, node]. The last line is all free capacity. See `Room.free` for the arguments."""
+        """Return float[use + 1, node]. The last line is the most that is free for any use."""
         free = np.maximum(self.room.free(rows, after, without), 0)
         copies = np.floor((free[self._lines] / self._needs).min(0)) * self._eligible[:, rows]
         value = free[self._values] * self._scales
         usable = np.empty((len(self.uses) + 1, len(rows)))
         usable[:-1] = copies * self._by_copy + (1 - _BY_COPIES) * np.minimum(copies, 1) * value
-        usable[-1] = np.floor(value[len(self.uses) - self._largest_count :]).sum(0)
+        usable[-1] = value.max(0, initial=0)
         return np.floor(usable, out=usable)
 
     def demand(self) -> Floats:
