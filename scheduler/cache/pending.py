@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-import weakref
 from typing import TYPE_CHECKING
+
+from scheduler.cache.pods import PodSubscribers
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -18,7 +19,7 @@ class PendingPods:
 
     def __init__(self) -> None:
         self._by_uid: dict[str, PodInfo] = {}
-        self._subscribers: list[weakref.WeakMethod[Callable[[PodInfo, int], None]]] = []
+        self._subscribers = PodSubscribers()
 
     def __iter__(self) -> Iterator[PodInfo]:
         return iter(self._by_uid.values())
@@ -32,20 +33,13 @@ class PendingPods:
         self.remove(pod.uid)
         self._by_uid[pod.uid] = pod
         if self._subscribers:
-            self._notify(pod, 1)
+            self._subscribers.notify(pod, 1)
 
     def remove(self, uid: str) -> None:
         """Remove a pod, if it is there."""
         if (pod := self._by_uid.pop(uid, None)) is not None and self._subscribers:
-            self._notify(pod, -1)
+            self._subscribers.notify(pod, -1)
 
     def subscribe(self, method: Callable[[PodInfo, int], None]) -> None:
         """Call a bound method for each present, added and removed pod, as `PodTable.subscribe` does."""
-        for pod in self:
-            method(pod, 1)
-        self._subscribers.append(weakref.WeakMethod(method, self._subscribers.remove))
-
-    def _notify(self, pod: PodInfo, sign: int) -> None:
-        for subscriber in tuple(self._subscribers):
-            if (method := subscriber()) is not None:
-                method(pod, sign)
+        self._subscribers.add(method, self)

@@ -20,7 +20,7 @@ from scheduler.api.objects import ObjectReference
 from scheduler.api.times import parse_time
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator, Sequence
+    from collections.abc import Callable, Iterable, Iterator, Sequence
     from collections.abc import Set as AbstractSet
 
     from scheduler.api.objects import Pod, PodCondition
@@ -146,6 +146,22 @@ def pod_info(pod: Pod, shapes: ShapeTable) -> PodInfo:
     )
 
 
+class PodSubscribers(list["weakref.WeakMethod[Callable[[PodInfo, int], None]]"]):
+    """Bound methods that receive (pod, 1) or (pod, -1), for as long as their instances live."""
+
+    def add(self, method: Callable[[PodInfo, int], None], present: Iterable[PodInfo]) -> None:
+        """Call a method for the present pods, and subscribe it."""
+        for pod in present:
+            method(pod, 1)
+        self.append(weakref.WeakMethod(method, self.remove))
+
+    def notify(self, pod: PodInfo, sign: int) -> None:
+        """Call every method."""
+        for subscriber in tuple(self):
+            if (method := subscriber()) is not None:
+                method(pod, sign)
+
+
 class PodTable:
     """Assigned pods by UID and by node name. The node need not exist.
 
@@ -161,7 +177,7 @@ class PodTable:
         self._by_node: dict[str, list[PodInfo]] = {}
         self._places: dict[str, int] = {}
         self._followers: list[weakref.ref[set[str]]] = []
-        self._subscribers: list[weakref.WeakMethod[Callable[[PodInfo, int], None]]] = []
+        self._subscribers = PodSubscribers()
 
     def __len__(self) -> int:
         return len(self._by_uid)
@@ -190,7 +206,7 @@ class PodTable:
         if self._followers:
             self._touch(pod.node_name)
         if self._subscribers:
-            self._notify(pod, 1)
+            self._subscribers.notify(pod, 1)
 
     def remove(self, pod: PodInfo) -> None:
         """Forget a pod that was added."""
@@ -206,21 +222,14 @@ class PodTable:
         if self._followers:
             self._touch(pod.node_name)
         if self._subscribers:
-            self._notify(pod, -1)
+            self._subscribers.notify(pod, -1)
 
     def subscribe(self, method: Callable[[PodInfo, int], None]) -> None:
         """Call a bound method with (pod, 1) for each present or added pod, and with (pod, -1) for each removed one.
 
         That includes assumed pods and trials. The subscription ends with the method's instance. It must not raise.
         """
-        for pod in self:
-            method(pod, 1)
-        self._subscribers.append(weakref.WeakMethod(method, self._subscribers.remove))
-
-    def _notify(self, pod: PodInfo, sign: int) -> None:
-        for subscriber in tuple(self._subscribers):
-            if (method := subscriber()) is not None:
-                method(pod, sign)
+        self._subscribers.add(method, self)
 
     def follow(self) -> set[str]:
         """Return a set that collects the names of nodes whose pods or pod order change.

@@ -5,7 +5,7 @@ import random
 import pytest
 
 from scheduler.cache.rebuild import rebuild
-from scheduler.contrib.least_stranded import LeastStranded
+from scheduler.contrib.least_stranded import LeastStranded, losses
 from scheduler.contrib.least_stranded.mix import LEADING, Mix
 from tests.builders import info, node, pod, state
 from tests.plugins.harness import cycle_of, handle
@@ -74,6 +74,15 @@ def test_nothing_is_kept_of_deleted_pods(scoring):
             assert len(mix.leaders()) == 1
         cluster.remove_pod(record.uid)
     assert sum(len(part) for part in vars(mix).values() if isinstance(part, dict | set)) <= 3 * scoring
+
+
+def test_cached_results_are_bounded(monkeypatch):
+    monkeypatch.setattr(losses, "_MAX_BYTES", 3 << 16)
+    cluster = state([gpu_node("a")])
+    plugin = LeastStranded(None, handle(cluster))
+    for cores in range(1, 10):
+        raw_scores(plugin, cluster, gpu_pod("incoming", cpu=str(cores)))
+    assert len(plugin._losses._tables) == 3
 
 
 @pytest.mark.parametrize("seed", range(5))

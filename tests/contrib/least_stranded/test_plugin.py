@@ -4,6 +4,7 @@ import json
 
 import numpy as np
 import pytest
+import yaml
 
 from e2e.perf import changing_mix, packing
 from e2e.perf.packing import DRIVER, GPU
@@ -20,6 +21,7 @@ from tests.contrib.least_stranded.gpus import (
     saturating,
 )
 
+GANG = packing.RECOMMENDED.parents[1] / "choosing-a-gang/kubernetes.yaml"
 both = pytest.mark.parametrize("shared", [False, True], ids=["device-plugin", "dra"])
 
 
@@ -98,6 +100,27 @@ def test_an_extended_resource_may_be_backed_by_devices_on_some_nodes(on_dra, exp
         if item["kind"] == "DeviceClass":
             item["spec"] = {"extendedResourceName": GPU}
     assert first_node(items) == expected
+
+
+def test_a_preferred_node_affinity_outweighs_a_small_loss():
+    items = manifests([machine("a", 4, model="a"), machine("b", 2, model="b")], [job(1)])
+    assert first_node(items) == "b"
+    preference = {"matchExpressions": [{"key": packing.MODEL, "operator": "In", "values": ["a"]}]}
+    preferred = [{"weight": 1, "preference": preference}]
+    items[-1]["spec"]["affinity"] = {"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": preferred}}
+    assert first_node(items) == "a"
+
+
+def test_a_gang_leaves_the_largest_node_whole(tmp_path):
+    items = manifests([machine("big"), machine("a", 2), machine("b", 2)], [job(1)] * 4)
+    for item in items[3:]:
+        item["spec"]["schedulingGroup"] = {"podGroupName": "gang"}
+    group = next(each for each in yaml.safe_load_all(GANG.read_text("utf-8")) if each["kind"] == "PodGroup")
+    group |= {"metadata": {"name": "gang"}, "spec": {"schedulingPolicy": {"gang": {"minCount": 4}}}}
+    path = packing.write(tmp_path / "input.json", [*items, group])
+    flags = "--feature-gates", "GenericWorkload=true", "--self-check", "--fail-on", "pending"
+    text, _ = packing.berth(tmp_path, "-f", path, "--config", packing.RECOMMENDED, *flags)
+    assert sorted(line.split()[1] for line in text.splitlines() if line.startswith("default/p")) == list("aabb")
 
 
 def test_without_devices_all_nodes_tie():
