@@ -27,9 +27,9 @@ _FIXED: Final = int(sdk.Change.NODE | sdk.Change.LABELS | sdk.Change.TAINTS | sd
 
 
 class _Table(NamedTuple):
-    """What a shape takes from `Usable.of`, and for each row the `Losses` clock at which that was computed.
+    """The usable capacity that a pod of one shape removes, and the `Losses` clock at which each row was computed.
 
-    The last line is instead what stays free.
+    The last line of `lost` instead has the capacity that stays free.
     """
 
     lost: Floats

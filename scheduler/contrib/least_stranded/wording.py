@@ -23,7 +23,7 @@ def difference(losses: Losses, pair: sdk.ScorePair) -> str:
     """Return why the node with the higher score is better, or "" if the cluster has changed too much to tell."""
     better, worse = pair.rows if pair.raw[0] >= pair.raw[1] else pair.rows[::-1]
     rows, name = np.array([better, worse]), pair.state.nodes.name
-    if worse not in _fitting(pair) or better not in _fitting(pair):
+    if not np.isin(rows, _fitting(pair)).all():
         return ""
     if kept := _kept(losses, pair, rows):
         return f"on {name(better)}, it preserves {kept}"

@@ -87,7 +87,7 @@ class Scheduling:
         return attempted or await self._finish_bindings() or (self.skips_backoff and self._skip_backoff())
 
     def time_passed(self) -> None:
-        """Count attempts anew, because a pod may be retried later although the cluster is unchanged."""
+        """Reset the attempt counts, because a pod may be retried later although the cluster is unchanged."""
         self._counted_at = -1
 
     async def time_out(self) -> bool:

@@ -12,11 +12,9 @@ import msgspec
 import numpy as np
 import numpy.typing as npt
 
-from scheduler.api.nodeaffinity import required_node_affinity
 from scheduler.api.requests import incoming_requests
-from scheduler.api.tolerations import find_untolerated
 from scheduler.cache.nodes import NodeView
-from scheduler.framework.vector.node_match import RequiredMatch
+from scheduler.framework.vector.eligible import EligibleNodes
 
 if TYPE_CHECKING:
     from scheduler.api.objects import Pod
@@ -47,7 +45,7 @@ class Stranded:
                 weight,
                 {name: amount for name, amount in incoming_requests(pod).items() if amount and name not in backed},
                 devices.needs(pod),
-                self._allowed(pod),
+                EligibleNodes(pod).mask(NodeView(table)),
             )
             for pod, weight in _sample(trace)
         ]
@@ -85,13 +83,6 @@ class Stranded:
         usable &= np.append(fits, fits.any())[self._rows]
         masks = self._devices.masks.items()
         return {name: float(room[mask & ~usable].sum()) for name, mask in masks if (mask & selected).any()}
-
-    def _allowed(self, pod: Pod) -> npt.NDArray[np.bool_]:
-        nodes, spec = NodeView(self._table), pod.spec
-        tolerated = [find_untolerated(taints or (), spec.tolerations) is None for taints in self._table.taints.values]  # type: ignore[arg-type]  # tuples of taints
-        matches = RequiredMatch(required_node_affinity(spec.node_selector, spec.affinity)).mask(nodes)
-        allowed: npt.NDArray[np.bool_] = matches & np.array(tolerated)[nodes.taint_ids] & ~nodes.unschedulable
-        return allowed
 
 
 def _sample(trace: Trace) -> list[tuple[Pod, int]]:
