@@ -39,7 +39,7 @@ def cluster() -> Iterator[ControlPlane]:
     """Four nodes of 8 CPUs, each with one pod of 3 CPUs."""
     with ControlPlane(_OPTIONS) as cluster, HollowKubelet(cluster.api):
         grant(cluster)
-        cluster.add_nodes(4, cpu="8")
+        cluster.add_nodes(4, cpu="8", zones=0)  # Spreading over zones can put two pods on one node.
         cluster.create_namespace("plans")
         with Berth(cluster):
             for count, (name, scheduler) in enumerate((("web", "default-scheduler"), ("api", "berth")), 1):
@@ -51,6 +51,7 @@ def cluster() -> Iterator[ControlPlane]:
                     {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": meta, "spec": spec}
                 )
                 wait_until("the pods to run", lambda count=count: len(ready_on(cluster)) == 2 * count)
+            assert len(set(ready_on(cluster))) == 4
             yield cluster
 
 
