@@ -53,6 +53,7 @@ class Coscheduling(
         self._gangs: Gangs = handle.shared.get(self.name) or Gangs(handle)
         handle.shared[self.name] = self._gangs
         self._prospects = Prospects(handle)
+        self._groups.subscribe(self._on_group)
 
     def sort_key(self, pod: PodInfo, enqueued: float) -> tuple[int, bool, float, float, str]:
         """Order by priority, then partly bound groups first, then by the time of the group or pod, then by name."""
@@ -152,7 +153,7 @@ class Coscheduling(
         others = gang.quorum(group.spec.min_member, pod.uid) - 1
         # The first test only saves checking each waiting member for each new one.
         if len(gang.placed) + len(gang.waiting) >= others and self._assigned(gang) >= others:
-            self._allow(key, pod)
+            self._allow(key, pod.uid)
             return None, 0.0
         is_first = not any(map(self._waiter, gang.waiting))
         gang.waiting.add(pod.uid)
@@ -231,15 +232,26 @@ class Coscheduling(
     def _assigned(self, gang: Gang) -> int:
         return len(self._handle.state.pods.among(gang.placed)) + sum(1 for uid in gang.waiting if self._waiter(uid))
 
-    def _allow(self, key: GroupKey, pod: PodInfo) -> None:
+    def _on_group(self, old: PodGroup | None, new: PodGroup | None) -> None:
+        """Allow the waiting members if a lower minMember makes them enough."""
+        if old is None or new is None or new.spec.min_member >= old.spec.min_member:
+            return
+        key = new.metadata.namespace, new.metadata.name
+        gang = self._gangs[key]
+        uid = next(filter(self._waiter, sorted(gang.waiting)), "")
+        if uid and self._assigned(gang) >= gang.quorum(new.spec.min_member, uid):
+            self._allow(key, uid)
+
+    def _allow(self, key: GroupKey, uid: str) -> None:
+        """Let the waiting members pass Permit, together with the member `uid`."""
         gang, rank = self._gangs[key], self._gangs.rank(key)
         for waiting in filter(None, map(self._waiter, sorted(gang.waiting))):
             waiting.allow(self.name)
             gang.waiting.remove(waiting.pod.uid)
             gang.placed.add(waiting.pod.uid)
         self._reject(gang, "its node was deleted")
-        if pod.uid in gang.members:
-            gang.placed.add(pod.uid)
+        if uid in gang.members:
+            gang.placed.add(uid)
         gang.failed_at = gang.last_misfit = None
         if self._gangs.rank(key) != rank:
             self._gangs.reorder(key)

@@ -126,16 +126,22 @@ async def test_a_group_backs_off_and_is_woken_afterwards(start, monkeypatch):
     assert (seconds, rig.bound) == (30, ["g-0", "g-1"])
 
 
-async def test_members_that_already_wait_see_a_lower_min_member_only_after_their_timeout(start):
+@pytest.mark.parametrize(("size", "bound", "waiting"), [(2, ["g-0", "g-1"], []), (3, [], ["g-0", "g-1"])])
+async def test_waiting_members_are_bound_when_a_lower_min_member_makes_them_enough(start, size, bound, waiting):
+    rig = start(node("n", 2), group("g", 4), *members("g", 4))
+    await rig.step(2)
+    rig.put(group("g", size))
+    await rig.settle()
+    assert (rig.bound, rig.waiting) == (bound, waiting)
+
+
+async def test_a_rejected_member_does_not_count_towards_a_lower_min_member(start):
     rig = start(node("n", 2), group("g", 3), *members("g", 3))
     await rig.step(2)
+    next(iter(rig.scheduler.waiting)).reject("other", "no")
     rig.put(group("g", 2))
-    await rig.step(5)
-    assert (rig.bound, len(rig.scheduler.waiting)) == ([], 2)
-    await rig.close()  # rejects them, as the timeout does
-    rig.now += 60
-    await rig.step(5)
-    assert len(rig.bound) == 2
+    await rig.settle()
+    assert rig.bound == []
 
 
 async def test_a_group_without_enough_pods_does_not_back_off(start):
