@@ -97,10 +97,7 @@ def suggestion(view, kind):
 @pytest.mark.parametrize("kind", KINDS)
 def test_the_printed_command_starts_the_gang(scenario, kind):
     scenario.add_nodes(2)
-    group, *members = inputs.gang(kind, "g", 3)
-    if kind == COSCHEDULING:  # Members that happen to wait at Permit see the new minMember only after their timeout.
-        group["spec"]["scheduleTimeoutSeconds"] = 3
-    scenario.create(group, *members)
+    scenario.create(*inputs.gang(kind, "g", 3))
     scenario.wait_until_rejected("g-2")
     live, local = scenario.explain("pg", "g"), scenario.explain("pg", "g", local=True)
     assert (live["apiGroup"], live["fit"], live.get("source"), scenario.bound()) == (kind, 2, None, [])

@@ -34,9 +34,10 @@ if TYPE_CHECKING:
 class Misfit(NamedTuple):
     """The first member that found no room, and the nodes of the members that did.
 
-    `requests` are the member's amounts, and `demand` is the number of waiting pods that may take new nodes. `domain` is
-    the value of `topology_key` in which the members were tried, or None for all nodes. `daemons` are pending
-    DaemonSet pods with their nodes' names, which show what a new node would get.
+    `pending` are the members that are not bound. `requests` are the member's amounts, and `demand` is the number of
+    waiting pods that may take new nodes. `domain` is the value of `topology_key` in which the members were tried, or
+    None for all nodes. `daemons` are pending DaemonSet pods with their nodes' names, which show what a new node would
+    get.
     """
 
     pod: PodInfo
@@ -63,16 +64,20 @@ class _DomainSurvey(Survey):
         return self._within if named is None else named & self._within
 
 
-def occupy(transaction: Transaction, state: ClusterState, profile: Profile, pod: PodInfo, node: str) -> bool:
-    """Place a pod on a node with its devices and volumes, if it still passes the filters. Return whether it did."""
+def filtered(state: ClusterState, profile: Profile, pod: PodInfo, node: str) -> Cycle | None:
+    """Return a cycle in which a pod without a node has passed the filters on this one, or None if it does not."""
     checkpoint()
     cycle = Cycle(pod, state, profile.name)
     try:
-        if state.pods.get(pod.uid) is not None or filter_node(profile, cycle, node):
-            return False
+        return None if state.pods.get(pod.uid) is not None or filter_node(profile, cycle, node) else cycle
     except PluginError:
-        return False
-    return transaction.allocate(cycle, node) is None
+        return None
+
+
+def occupy(transaction: Transaction, state: ClusterState, profile: Profile, pod: PodInfo, node: str) -> bool:
+    """Place a pod on a node with its devices and volumes, if it still passes the filters. Return whether it did."""
+    cycle = filtered(state, profile, pod, node)
+    return cycle is not None and transaction.allocate(cycle, node) is None
 
 
 @contextmanager

@@ -13,7 +13,7 @@ from scheduler.gangs.explain.members import member_views
 from scheduler.gangs.explain.misfit import Misfit
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Iterable, Sequence
 
     from scheduler.cache.pods import PodInfo
     from scheduler.explain.views import Blocker, Members
@@ -37,6 +37,11 @@ class QueuedGang:
     pending: Sequence[PodInfo]
     holding: Sequence[PodInfo] = ()
     topology_key: str = ""
+
+
+def in_order(members: Iterable[PodInfo]) -> list[PodInfo]:
+    """Sort the members of a gang that waits at Permit by priority and name."""
+    return sorted(members, key=lambda pod: (-pod.priority, pod.name))
 
 
 class GangOutcome:
@@ -140,4 +145,5 @@ class GangOutcome:
         uid = member.uid if member is not None else ""
         pod = min(gang.pending, key=lambda one: (one.uid not in best.failures, one.uid != uid))
         peers = [(one, best.nodes[one.uid]) for one in gang.pending if one.uid in best.nodes and one is not pod]
-        return Misfit(pod, gang.pending, peers, pod.usage.requests, len(gang.pending), gang.topology_key, best.domain)
+        unbound = in_order([*gang.holding, *gang.pending]) if gang.holding else gang.pending
+        return Misfit(pod, unbound, peers, pod.usage.requests, len(gang.pending), gang.topology_key, best.domain)

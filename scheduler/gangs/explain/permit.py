@@ -13,7 +13,7 @@ from scheduler.framework.explain.wording import count, listed, resource_word
 from scheduler.framework.status import PluginError
 from scheduler.gangs.explain.changes import Candidate, Change, drop_min_resources, lower_min_member
 from scheduler.gangs.explain.dry_run import Trial
-from scheduler.gangs.explain.outcome import QueuedGang
+from scheduler.gangs.explain.outcome import QueuedGang, in_order
 from scheduler.gangs.explain.queued import QueuedExplainer, too_few_members
 
 if TYPE_CHECKING:
@@ -70,7 +70,7 @@ class PermitExplainer(QueuedExplainer):
             needed=quorum.needed,
             placed=[pod for pod in with_node if pod.uid in quorum.placed],
             holding=[pod for pod in with_node if pod.uid not in quorum.placed],
-            pending=sorted(pending, key=lambda pod: (-pod.priority, pod.name)),
+            pending=in_order(pending),
         )
 
     def _blockers(self, gang: QueuedGang) -> Iterator[Blocker]:
@@ -91,14 +91,15 @@ class PermitExplainer(QueuedExplainer):
         del near
         trial, fatal = Trial(), ""
         missing = gang.needed - len(gang.placed) - len(gang.holding)
-        with Workspace(self._state, dry.profiles.of(gang.pending[0]), hide_nominations=False) as workspace:
+        profile = dry.profiles.of((gang.pending or gang.holding)[0])
+        with Workspace(self._state, profile, hide_nominations=False) as workspace:
             transaction = workspace.begin()
             for pod in (pod for pod in gang.pending if not pod.gates):
                 if dry.place(pod, transaction, trial):
                     missing -= 1
                 elif not fatal and (self._plugin_of(pod) or self._plugin).gives_up(gang.group, missing):
                     fatal = pod.name
-        trial.complete = missing <= 0 and bool(trial.nodes) and not fatal
+        trial.complete = missing <= 0 and bool(trial.nodes or gang.holding) and not fatal
         if missing <= 0 and fatal:
             sentence = f"enough members fit, but {fatal} is tried before them and finds no node, which releases theirs"
             return [trial], [Blocker(sentence=sentence, limit="order")]
@@ -114,7 +115,7 @@ class PermitExplainer(QueuedExplainer):
             )
             text = f"creating PodGroup {name} with minMember {size}"
             yield Candidate.fixed("createPodGroup", Change(text, {"minMember": str(size)}, lambda _: new, creates=True))
-        elif gang.pending:
+        elif gang.pending or gang.holding:
             yield lower_min_member(kind, gang.group)
             if gang.group.spec.min_resources is not None:
                 yield drop_min_resources(kind, gang.group)

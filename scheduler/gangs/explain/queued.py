@@ -22,7 +22,7 @@ from scheduler.gangs.explain.cluster_changes import misfit_candidates
 from scheduler.gangs.explain.competitors import CUT_SHORT, CompetingGangs, Competitors
 from scheduler.gangs.explain.dry_run import DryRun
 from scheduler.gangs.explain.members import may_depend_on_ties
-from scheduler.gangs.explain.misfit import misfit_facts
+from scheduler.gangs.explain.misfit import filtered, misfit_facts
 from scheduler.gangs.explain.outcome import GangOutcome, QueuedGang
 from scheduler.gangs.explain.search import ChangeSearch, Effects
 
@@ -30,6 +30,7 @@ if TYPE_CHECKING:
     from collections.abc import Collection, Hashable, Iterator, Sequence
 
     from scheduler.cache.pods import PodInfo
+    from scheduler.cache.what_if import WhatIf
     from scheduler.explain.steps import Steps
     from scheduler.explain.views import Evaluation
     from scheduler.gangs.explain.changes import Candidate, Change
@@ -142,11 +143,25 @@ class QueuedExplainer(CompetingGangs):
     ) -> GangOutcome:
         gang = dataclasses.replace(gang, pending=[changed_member(pod, changes, self._state) for pod in gang.pending])
         members = [*gang.pending, *gang.holding]
-        with self.competitors.placed(seed, members, changed=bool(changes)) as ahead:
+        with self.competitors.placed(seed, members, changed=bool(changes)) as ahead, self._state.what_if() as trial:
+            gang = dataclasses.replace(gang, holding=[pod for pod in gang.holding if self._holds(pod, changes, trial)])
             dry = DryRun(self._scheduler, self.competitors.profiles, seed)
             outcome = self._outcome(gang, dry, near)
         outcome.ahead = ahead
         return outcome
+
+    def _holds(self, pod: PodInfo, changes: Sequence[Change], trial: WhatIf) -> bool:
+        """Apply the edits of a member that waits at Permit. Return whether it still fits on its node.
+
+        It is not placed again, because its binding cycle owns its devices and volumes.
+        """
+        if (edited := changed_member(pod, changes, self._state)) is pod:
+            return True
+        trial.remove(pod)
+        if filtered(self._state, self.competitors.profiles.of(pod), edited.on(""), pod.node_name) is None:
+            return False
+        trial.add(edited, pod.node_name)
+        return True
 
     def _outcome(self, gang: QueuedGang, dry: DryRun, near: Collection[str]) -> GangOutcome:
         if gang.group is None:
@@ -156,7 +171,7 @@ class QueuedExplainer(CompetingGangs):
         blocked = {self._scheduler.blocked.get(pod.scheduler_name, "") for pod in gang.pending} - {""}
         blockers = [*(Blocker(sentence=text, limit="error") for text in sorted(blocked)), *self._blockers(gang)]
         with self._without_nominations(gang):
-            trials, more = self._place(gang, dry, near) if gang.pending else ([], ())
+            trials, more = self._place(gang, dry, near) if gang.pending or gang.holding else ([], ())
         return GangOutcome(gang, trials, [*blockers, *more])
 
     @contextmanager

@@ -3,12 +3,15 @@
 import asyncio
 
 import pytest
+from msgspec.structs import replace
 
 from scheduler.app.explain_backend import LiveDecisions
 from scheduler.cycle.rivals.yielding import Yielding
 from scheduler.explain.evaluate import Evaluator
 from scheduler.explain.groups import gang_explainers
 from scheduler.explain.steps import with_lock
+from scheduler.framework.explain.suggestion import Suggestion
+from scheduler.gangs.explain.cluster_changes import for_pods
 from scheduler.server.explain import ExplainError
 from scheduler.server.redaction import redacted
 from tests.contrib.coscheduling import rig as coscheduling
@@ -97,6 +100,52 @@ async def test_the_search_leaves_members_waiting_at_permit():
     assert (traces(rig), rig.waiting) == (before, ["g-0", "g-1"])
     assert (view.fit, helps(view)["addNode"]["count"]) == (2, "1")
     assert holder.decision.summary.message == "default/g-0 holds n, but waits for the rest of its group"
+    await rig.close()
+
+
+@pytest.mark.parametrize("attempts", range(4))
+async def test_advice_does_not_depend_on_how_many_members_wait_at_permit(attempts):
+    rig = coscheduling.Rig(*map(coscheduling.node, "ab"), coscheduling.group("g", 3), *coscheduling.members("g", 3))
+    await rig.step(attempts)
+    before = traces(rig)
+    assert len(rig.waiting) == attempts % 3
+    assert helps(await api_of(rig).pod_group("default", "g")) == {
+        "lowerRequests": {"cpu": "500m", "member": "g-0"},
+        "addNode": {"like": "a", "count": "1"},
+        "lowerMinMember": {"minMember": "2"},
+    }
+    assert traces(rig) == before
+    await rig.close()
+
+
+async def test_a_lower_min_member_is_suggested_if_all_members_wait_at_permit():
+    rig = coscheduling.Rig(coscheduling.node("n", 2), coscheduling.group("g", 3), *coscheduling.members("g", 3))
+    await rig.step(2)
+    rig.terminate("g-2")
+    assert helps(await api_of(rig).pod_group("default", "g")) == {"lowerMinMember": {"minMember": "2"}}
+    assert rig.waiting == ["g-0", "g-1"]
+    await rig.close()
+
+
+@pytest.mark.parametrize(("zone", "result"), [("a", "Admitted"), ("b", "Unschedulable")])
+async def test_an_edited_member_at_permit_counts_only_if_it_still_fits_on_its_node(zone, result):
+    nodes = [coscheduling.node(name) for name in "ab"]
+    for one in nodes:
+        one["metadata"]["labels"] = {"zone": one["metadata"]["name"]}
+    pods = coscheduling.pod("g-0", "g", nodeSelector={"zone": "a"}), coscheduling.pod("g-1", "g")
+    rig = coscheduling.Rig(*nodes, coscheduling.group("g", 2), *pods)
+    await rig.step()
+    assert rig.waiting == ["g-0"]
+    edit = Suggestion(
+        kind="edit",
+        details={},
+        what=str,
+        pod=lambda pod: replace(pod, spec=replace(pod.spec, node_selector={"zone": zone})),
+    )
+    (explainer,) = gang_explainers(rig.scheduler)
+    before = traces(rig)
+    assert explainer.dry_run("default/g", [for_pods("", edit, [rig.info("g-0")])]).verdict() == result
+    assert traces(rig) == before
     await rig.close()
 
 
