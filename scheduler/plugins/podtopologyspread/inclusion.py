@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from functools import partial
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -12,11 +11,10 @@ from scheduler.api.nodeaffinity import RequiredNodeAffinity, required_node_affin
 from scheduler.api.tolerations import active_tolerations, find_untolerated
 from scheduler.cache.changes import Change
 from scheduler.framework.resultcache.row_cache import RowCache
+from scheduler.framework.vector.node_match import RequiredMatch
 
 if TYPE_CHECKING:
-    from scheduler.api.nodeaffinity import FieldRequirement, Term
     from scheduler.api.objects import PodSpec, Toleration
-    from scheduler.api.selectors import Requirement, Selector
     from scheduler.cache.labels import LabelColumn
     from scheduler.cache.nodes import NodeTable, NodeView
 
@@ -87,48 +85,7 @@ class Inclusion:
 
 def affinity_mask(affinity: RequiredNodeAffinity, view: NodeView) -> Mask:
     """Return a mask of the nodes that match nodeSelector and required affinity, evaluating each label value once."""
-    admitted = np.ones(len(view), np.bool_)
-    if affinity.selector is not None:
-        admitted &= _selector_mask(affinity.selector, view)
-    if affinity.terms is not None:
-        any_term = np.zeros(len(view), np.bool_)
-        for term in affinity.terms.terms:
-            any_term |= _term_mask(term, view)
-        admitted &= any_term
-    return admitted
-
-
-def _term_mask(term: Term, view: NodeView) -> Mask:
-    if term.problems:
-        return np.zeros(len(view), np.bool_)
-    mask = np.ones(len(view), np.bool_) if term.labels is None else _selector_mask(term.labels, view)
-    for field in term.fields:
-        mask = mask & (_field_values(field, view) == field.equal)
-    return mask
-
-
-def _field_values(field: FieldRequirement, view: NodeView) -> Mask:
-    """Return a mask of the nodes whose field has the given value. Fields other than the name are empty."""
-    if field.key != "metadata.name":
-        return np.full(len(view), field.value == "", np.bool_)
-    named = np.zeros(view.table.size, np.bool_)
-    row = view.table.rows.get(field.value)
-    if row is not None:
-        named[row] = True
-    return named[view.rows]
-
-
-def _selector_mask(selector: Selector, view: NodeView) -> Mask:
-    mask = np.full(len(view), not selector.nothing, np.bool_)
-    for requirement in selector.requirements:
-        column = view.table.labels(requirement.key)
-        mask &= column.decide(partial(_holds, requirement), np.bool_)[column.ids[view.rows]]
-    return mask
-
-
-def _holds(requirement: Requirement, value: str | None) -> bool:
-    labels: dict[str, Any] = {} if value is None else {requirement.key: value}
-    return requirement.matches(labels)
+    return RequiredMatch(affinity).mask(view)
 
 
 def _tolerated(tolerations: tuple[Toleration, ...], view: NodeView) -> Mask:
