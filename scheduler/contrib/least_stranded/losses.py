@@ -42,7 +42,7 @@ class Losses:
     def __init__(self, handle: sdk.Handle) -> None:
         self._state, self._mix = handle.state, Mix(handle)
         self._version: Hashable = None
-        self._supply = Supply(handle.state)
+        self.supply = Supply(handle.state)
         self._usable: Usable | None = None
         self._tables: dict[Shape, _Table] = {}
         self._before = self._total = np.zeros(0)
@@ -54,16 +54,16 @@ class Losses:
 
         A use counts by its demand divided by what the cluster still has for it.
         """
-        table, entries, stamps = self._state.nodes, self._mix.leaders(), self._supply.devices.stamps()
-        version = table.log.end_of(_FIXED), table.resources_version, self._supply.devices.version
+        table, entries, stamps = self._state.nodes, self._mix.leaders(), self.supply.devices.stamps()
+        version = table.log.end_of(_FIXED), table.resources_version, self.supply.devices.version
         if version != self._version:
-            self._supply, self._usable, self._version = Supply(self._state), None, version
+            self.supply, self._usable, self._version = Supply(self._state), None, version
         usable = self._usable
         self._clock += 1
         changed = table.log.rows(self._position, int(sdk.Change.REQUESTED))
         if usable is None or changed is None or usable.entries != entries:
             self._usable, self._tables = None, {}  # in case the next line is interrupted
-            usable = Usable(self._supply, entries)
+            usable = Usable(self.supply, entries)
             self._before = usable.of(np.arange(table.size))
             self._usable, self._total = usable, self._before.sum(1)
             self._changed = np.full(table.size, self._clock)

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from scheduler import sdk
-from scheduler.contrib.least_stranded.room import Room, Supply
+from scheduler.contrib.least_stranded.room import Room
 from scheduler.contrib.least_stranded.shapes import claims_of, own_shape, request_of
 from scheduler.sdk.devices import WHOLE
 from scheduler.sdk.resources import exact_quantity
@@ -23,7 +23,7 @@ def difference(losses: Losses, pair: sdk.ScorePair) -> str:
     """Return why the node with the higher score is better, or "" if the cluster has changed too much to tell."""
     better, worse = pair.rows if pair.raw[0] >= pair.raw[1] else pair.rows[::-1]
     rows, name = np.array([better, worse]), pair.state.nodes.name
-    if not np.isin(rows, _fitting(pair)).all():
+    if not np.isin(rows, _fitting(losses, pair)).all():
         return ""
     if kept := _kept(losses, pair, rows):
         return f"on {name(better)}, it preserves {kept}"
@@ -33,7 +33,7 @@ def difference(losses: Losses, pair: sdk.ScorePair) -> str:
 
 def preserved(losses: Losses, pair: sdk.ScorePair) -> str:
     """Return what the pod preserves on the first node, or "" if it strands no more on any other."""
-    rows = _fitting(pair)
+    rows = _fitting(losses, pair)
     if pair.rows[0] not in rows:
         return ""
     kept = _kept(losses, pair, np.concatenate([[pair.rows[0]], rows]))
@@ -44,12 +44,11 @@ def _shape(pair: sdk.ScorePair) -> Shape:
     return own_shape(pair.pod, claims_of(pair.pod, pair.state))
 
 
-def _fitting(pair: sdk.ScorePair) -> Rows:
+def _fitting(losses: Losses, pair: sdk.ScorePair) -> Rows:
     """Return the eligible rows that have the resources and devices for the pod."""
     shape, nodes = _shape(pair), sdk.NodeView(pair.state.nodes)
-    supply = Supply(pair.state)
-    supply.devices.stamps()
-    room = Room(supply, (name for name, _ in shape.requests), (key for key, _ in shape.devices))
+    losses.sync()
+    room = Room(losses.supply, (name for name, _ in shape.requests), (key for key, _ in shape.devices))
     free = room.free(nodes.indices, without=pair.pod)
     fits = sdk.EligibleNodes(pair.pod.shape.pod).mask(nodes) & (free[0] > 0)
     for key, amount in (*shape.requests, *shape.devices):
