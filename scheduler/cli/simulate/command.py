@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import gc
-import sys
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Final
 
@@ -69,7 +68,7 @@ def _main(namespace: argparse.Namespace) -> int:
     from scheduler.cli.progress import progress_line
     from scheduler.cli.simulate.checks import Checks
     from scheduler.cli.simulate.conditions import exit_status
-    from scheduler.cli.simulate.findings import print_failed_checks, print_findings, print_notes
+    from scheduler.cli.simulate.findings import print_findings, print_remarks
     from scheduler.cli.simulate.inputs import (
         changed_world,
         check_filling,
@@ -131,10 +130,7 @@ def _main(namespace: argparse.Namespace) -> int:
         checks = Checks(setting, configs[0])
         show, verdict = run_mode(setting, checks, configs, world, changes, progress)
     show()
-    sys.stdout.flush()
-    print_notes(manifests)
-    print_findings(manifests, checks.findings)
-    print_failed_checks(verdict)
+    print_remarks(manifests, checks.findings, verdict)
     return exit_status(verdict.checks)
 
 

@@ -33,6 +33,14 @@ def print_structured(
     sys.stdout.write(structured.as_yaml(value) if output == "yaml" else structured.as_json(value))
 
 
+def print_remarks(manifests: Manifests, findings: Sequence[Finding], verdict: Verdict) -> None:
+    """Print the notes, findings and failed checks on standard error, after the result on standard output."""
+    sys.stdout.flush()
+    print_notes(manifests)
+    print_findings(manifests, findings)
+    print_failed_checks(verdict)
+
+
 def print_findings(manifests: Manifests, findings: Sequence[Finding]) -> None:
     """Print findings on standard error: notes, then warnings, then failures. Skip those among the input's notes."""
     notes = set(manifests.notes)

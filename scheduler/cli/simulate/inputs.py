@@ -48,7 +48,7 @@ def check_usage(namespace: argparse.Namespace) -> None:
     if not (namespace.jsonl or namespace.filename or namespace.from_cluster):
         raise UsageError("nothing to read: pass -f FILE, --from-cluster or --jsonl (see berth simulate --help)")
     _check_snapshot(namespace)
-    if len(namespace.configs) > 2 or (len(namespace.configs) == 2 and namespace.compare):
+    if _too_many_sides(namespace, len(namespace.configs)):
         raise UsageError("a comparison has two sides: pass two --config, or --compare and at most one")
     if namespace.compare and not (namespace.changes or namespace.settings):
         raise UsageError("--compare needs a change to compare with: --drain, --scale, --set or another (see --help)")
@@ -56,6 +56,13 @@ def check_usage(namespace: argparse.Namespace) -> None:
         raise UsageError("--fail-on moved requires two --config, or --compare")
     if (namespace.kubeconfig or namespace.context) and not namespace.from_cluster:
         raise UsageError("--kubeconfig and --context require --from-cluster")
+
+
+def _too_many_sides(namespace: argparse.Namespace, count: int) -> bool:
+    """Return whether `count` configurations are too many. Only a replay compares more than two."""
+    if namespace.compare:
+        return count > 1
+    return count > 2 and not getattr(namespace, "replay", None)  # Released callers pass a namespace without it.
 
 
 def _check_snapshot(namespace: argparse.Namespace) -> None:
@@ -99,7 +106,7 @@ def check_volcano(namespace: argparse.Namespace) -> None:
         if namespace.volcano_scheduler_name != VOLCANO_NAME:
             raise UsageError("--volcano-scheduler-name requires --volcano-conf FILE")
         return
-    if count > 2 or (count == 2 and namespace.compare):
+    if _too_many_sides(namespace, count):
         raise UsageError("a comparison has two sides: pass two --volcano-conf, or --compare and one")
     for given, flag, reason in (
         (namespace.jsonl, "--jsonl", "each case has its own `conf` key"),

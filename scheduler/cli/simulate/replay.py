@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import argparse
 import asyncio
-import sys
 from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
@@ -13,7 +11,7 @@ from scheduler.assembly.configuration import all_plugins, supported_gates
 from scheduler.cli.errors import warn
 from scheduler.cli.progress import progress_line
 from scheduler.cli.simulate.conditions import exit_status, fail_on_results, self_check_result
-from scheduler.cli.simulate.findings import input_notes, print_failed_checks, print_findings, print_notes
+from scheduler.cli.simulate.findings import input_notes, print_remarks
 from scheduler.cli.simulate.inputs import (
     UsageError,
     base_world,
@@ -35,6 +33,7 @@ from scheduler.simulate.storage.ephemeral import delete_pod
 from scheduler.simulate.verdict import CheckResult, Verdict
 
 if TYPE_CHECKING:
+    import argparse
     from collections.abc import Sequence
 
     from scheduler.cli.simulate.inputs import Given
@@ -77,10 +76,7 @@ def run_replay(namespace: argparse.Namespace) -> int:
     findings, verdict = runs.findings(), runs.verdict()
     replayed = Replayed(trace.pods, round(trace.period, 3), runs.results)
     print_replay(namespace.output, replayed, changes, findings, verdict, input_notes(manifests))
-    sys.stdout.flush()
-    print_notes(manifests)
-    print_findings(manifests, findings)
-    print_failed_checks(verdict)
+    print_remarks(manifests, findings, verdict)
     return exit_status(verdict.checks)
 
 
@@ -99,9 +95,8 @@ def _check_usage(namespace: argparse.Namespace) -> None:
     counts = len(namespace.configs), len(namespace.volcano_confs)
     if min(counts) > 1 and counts[0] != counts[1]:
         raise UsageError("pass as many --config as --volcano-conf, or only one of either")
-    limited = {"configs": namespace.configs[:2], "volcano_confs": namespace.volcano_confs[:2]}  # A replay has no limit.
-    for check in (check_volcano, check_usage):
-        check(argparse.Namespace(**(vars(namespace) | limited)))
+    check_volcano(namespace)
+    check_usage(namespace)
 
 
 def _sides(setting: Setting) -> list[tuple[str, Given]]:
