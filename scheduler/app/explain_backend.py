@@ -135,14 +135,10 @@ class LiveDecisions:
             return None
         namespace, _, name = decision.summary.pod.partition("/")
         pod = find_pod(self._scheduler, namespace, name)
-        tell = None
-        if pod is not None and pod.uid == decision.summary.uid:
-            evaluator = Evaluator(self._scheduler, self._clock)
-            tell = Differences(self._scheduler.state, evaluator.profile_for(pod), pod)
-        found = contrast(decision, other, tell=tell)
-        if found is None or tell is None:
-            return found
-        return replace(found, notes=tell.notes(decision.feasible, found.node, found.other))
+        if pod is None or pod.uid != decision.summary.uid:
+            return contrast(decision, other)
+        profile = Evaluator(self._scheduler, self._clock).profile_for(pod)
+        return Differences(self._scheduler.state, profile, pod).compare(decision, other)
 
     async def evaluate(self, namespace: str, name: str) -> Evaluation | None:
         """Evaluate a pod against the current cluster state."""

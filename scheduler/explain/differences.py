@@ -4,13 +4,16 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
+
+from scheduler.explain.comparison import contrast
 from scheduler.framework.explain.explainers import checked, explainer_of, isolated
 from scheduler.framework.explain.interface import ScoreExplainer, ScorePair
 
 if TYPE_CHECKING:
     from scheduler.cache.pods import PodInfo
     from scheduler.cache.state import ClusterState
-    from scheduler.explain.views import Feasible
+    from scheduler.explain.views import Decision, Feasible, NodeComparison
     from scheduler.framework.runtime.profile import Profile
 
 
@@ -28,6 +31,11 @@ class Differences:
     def __call__(self, plugin: str, node: str, other: str, raw: tuple[int, int]) -> str:
         """Return the cause of the difference, or "" if it is unknown. `raw` has the plugin's score for each node."""
         return self._call_explainer("describe_scores", plugin, (node, other), raw)
+
+    def compare(self, decision: Decision, other: str) -> NodeComparison | None:
+        """Return the `contrast` of the chosen node and another, with the plugins' causes and notes."""
+        found = contrast(decision, other, tell=self)
+        return found and replace(found, notes=self.notes(decision.feasible, found.node, found.other))
 
     def notes(self, feasible: Feasible, node: str, other: str) -> tuple[str, ...]:
         """Return each plugin's note on its scores for two nodes, if both were scored."""

@@ -157,7 +157,8 @@ def _evaluation_parts(
         parts.append(Styled(_describe_change(recorded, fresh)))
     if fresh.summary.result == _SCHEDULED:
         parts += why_not_parts(evaluation.why_not) if evaluation.why_not is not None else ()
-        parts += placement(fresh, comparisons(fresh, asked), asked=asked)
+        compared = explanation.compared if simulated and recorded is None else ()
+        parts += placement(fresh, compared or comparisons(fresh, asked), asked=asked)
     elif evaluation.why_not is not None:
         parts += why_not_parts(evaluation.why_not)
     else:

@@ -11,10 +11,12 @@ from scheduler.api.objects import Pod
 from scheduler.assembly.configuration import all_plugins
 from scheduler.config.features import FeatureGates
 from scheduler.config.load import default_config
+from scheduler.explain.differences import Differences
 from scheduler.explain.evaluate import Evaluator
 from scheduler.explain.explanation import SIMULATED, attributed, explain
 from scheduler.explain.places import ALONE
 from scheduler.explain.pod_view import find_pod, pod_view
+from scheduler.explain.text.placement import comparisons
 from scheduler.simulate.admission import AdmissionError
 from scheduler.simulate.inputs.manifests import ManifestError
 from scheduler.simulate.simulation import Simulation
@@ -26,7 +28,7 @@ if TYPE_CHECKING:
     from scheduler.cache.pods import PodInfo
     from scheduler.config.types import KubeSchedulerConfiguration
     from scheduler.explain.explanation import PodExplanation
-    from scheduler.explain.views import PendingGroup
+    from scheduler.explain.views import Decision, NodeComparison, PendingGroup
 
 _SECONDS: Final = 20.0
 """The time after which no further group of pending pods is evaluated."""
@@ -84,13 +86,22 @@ class LocalCluster:
             evaluation = replace(evaluation, decision=replace(evaluation.decision, incomplete=note))
         # The pod's queue history comes from this simulation, not from the real cluster, so drop it.
         view = replace(pod_view(self._scheduler, None, namespace, name), history=(), added="", queue="")
-        explanation = explain(view, time=evaluation.time, evaluation=evaluation, asked=asked, source=SIMULATED)
+        compared = self._compared(info, evaluation.decision, asked)
+        explanation = explain(view, time=evaluation.time, evaluation=evaluation, compared=compared, source=SIMULATED)
         return attributed(explanation, pod, self._assumed_profile(info))
 
     def pending(self, groups: Iterable[PendingGroup]) -> list[PendingGroup]:
         """Return the groups with an evaluation of each example pod, as far as the time limit allows."""
         deadline = time.monotonic() + _SECONDS
         return [self._evaluated(group) if time.monotonic() < deadline else group for group in groups]
+
+    def _compared(self, pod: PodInfo, decision: Decision, asked: Sequence[str]) -> Sequence[NodeComparison]:
+        """Compare the nodes in the state of the evaluation, in which a bound pod is pending."""
+        state, profile = self._scheduler.state, self._evaluator.profile_for(pod)
+        with state.what_if() as trial:
+            if (placed := state.pods.get(pod.uid)) is not None:
+                trial.remove(placed)
+            return comparisons(decision, asked, Differences(state, profile, pod.on("")).compare)
 
     def _evaluated(self, group: PendingGroup) -> PendingGroup:
         entry = self._scheduler.queue.get(*group.example.split("/"))

@@ -7,10 +7,12 @@ from msgspec.structs import replace
 
 from scheduler.api.objects import PodSchedulingGroup
 from scheduler.explain.evaluate import Evaluator
+from scheduler.explain.explanation import story
 from scheduler.explain.places import ALONE
 from scheduler.simulate.inputs.manifests import ManifestError
 from scheduler.simulate.local_explain import evaluate_here
 from tests.builders import node, pod
+from tests.explain.text.test_groups import lines
 
 NODES = [node("a").capacity(cpu="4").build(), node("b").capacity(cpu="8").build()]
 
@@ -31,6 +33,14 @@ def test_evaluates_a_bound_pod_as_if_pending():
     placed = pod("p").cpu("5").on("b").scheduler("default-scheduler").build()
     found = evaluate_here([*NODES, placed], "default", "p")
     assert (found.pod.node, found.evaluation.decision.feasible.names) == ("b", ("b",))
+
+
+@pytest.mark.parametrize("bound_to", ["", "a", "b"])
+def test_gives_the_cause_of_a_score_difference_wherever_the_pod_is(bound_to):
+    found = evaluate_here([*NODES, pod("p").cpu("2").on(bound_to).build()], "default", "p")
+    words = {part.plugin: part.words for part in found.compared[0].parts}
+    assert words["NodeResourcesFit"] == "25% against 50% of CPU requested"
+    assert words["NodeResourcesFit"] in " ".join(lines(story(found)))
 
 
 def test_explains_an_unschedulable_pod():

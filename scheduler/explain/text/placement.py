@@ -8,7 +8,7 @@ from scheduler.explain.comparison import contrast
 from scheduler.explain.text.grid import Grid, Styled
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Callable, Sequence
 
     from scheduler.explain.text.grid import Cell, Part
     from scheduler.explain.views import Decision, NodeComparison, ScoreColumn
@@ -23,11 +23,13 @@ def chosen_node(decision: Decision) -> str:
     return decision.summary.node or (decision.feasible.names[0] if decision.feasible.names else "")
 
 
-def comparisons(decision: Decision, asked: Sequence[str] = ()) -> tuple[NodeComparison, ...]:
+def comparisons(
+    decision: Decision, asked: Sequence[str] = (), compare: Callable[[Decision, str], NodeComparison | None] = contrast
+) -> tuple[NodeComparison, ...]:
     """Compare the chosen node with the runner-up, and with each node in `asked` that the decision includes."""
     chosen = chosen_node(decision)
     others = dict.fromkeys([_next_best(decision, chosen), *asked])
-    found = (contrast(decision, other) for other in others if other and other != chosen)
+    found = (compare(decision, other) for other in others if other and other != chosen)
     return tuple(one for one in found if one is not None)
 
 
