@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from e2e import devices
 from e2e.berth import Berth, configuration, grant
 from e2e.controlplane import ControlPlane, HollowKubelet, Options, wait_until
 
@@ -19,7 +20,12 @@ if TYPE_CHECKING:
 pytestmark = pytest.mark.timeout(300)
 
 _PODS = "/api/v1/namespaces/plans/pods"
-_CONTROLLERS = ("deployment-controller", "replicaset-controller", "disruption-controller")
+_CONTROLLERS = (
+    "deployment-controller",
+    "replicaset-controller",
+    "disruption-controller",
+    *devices.CONTROL_PLANE["controllers"],
+)
 _OPTIONS = Options(kube_controller_manager=True, controllers=_CONTROLLERS, kube_scheduler=True, start_timeout=180)
 
 
@@ -93,3 +99,48 @@ def test_plans_hold_on_a_real_control_plane(cluster: ControlPlane) -> None:
     assert not promised & set(running)
     perform(cluster, plan["undo"])
     assert not any(node["spec"].get("unschedulable") for node in cluster.api.list("/api/v1/nodes"))
+
+
+def test_plans_move_shared_devices() -> None:
+    """Three nodes have one GPU each, of which a replica has 40%."""
+    driver = "gpu.example.com"
+    with ControlPlane(_OPTIONS) as cluster, HollowKubelet(cluster.api):
+        grant(cluster)
+        cluster.create_namespace("plans")
+        cluster.api.create(devices.device_class(driver))
+        gpu = {"allowMultipleAllocations": True, "capacity": {"percent": {"value": "100"}}}
+        for node in cluster.add_nodes(3, zones=0):
+            cluster.api.create(devices.pool(driver, node, 1, node=node, **gpu))
+        small, big = template("small", 1, "berth"), template("big", 1, "berth")
+        for name, pod, percent in (("small", small, "40"), ("big", big, "100")):
+            request = devices.request(driver, capacity={"requests": {"percent": percent}})
+            cluster.api.create(devices.template(name, "plans", request))
+            pod["spec"] |= devices.from_template(name)
+        config = cluster.directory / "plans.json"
+        config.write_text(json.dumps(configuration()))
+        simulate = (
+            "simulate",
+            "--from-cluster",
+            f"--kubeconfig={cluster.kubeconfig()}",
+            f"--config={config}",
+            "-ojson",
+        )
+
+        with Berth(cluster):
+            spec = {"selector": {"matchLabels": {"app": "small"}}, "template": small}
+            meta = {"name": "small", "namespace": "plans"}
+            cluster.api.create(
+                {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": meta, "spec": {**spec, "replicas": 3}}
+            )
+            wait_until("the replicas to run", lambda: len(ready_on(cluster)) == 3)
+            assert len(set(ready_on(cluster))) == 3
+            cluster.api.create({"apiVersion": "v1", "kind": "Pod", **big, "metadata": meta | {"name": "big"}})
+            wait_until("an attempt", lambda: "cannot allocate" in str(cluster.api.get(f"{_PODS}/big")["status"]))
+
+            # By CPU, two nodes could be emptied.
+            assert len(json.loads(berth(*simulate, "--consolidate"))["steps"]) == 1
+            plan = json.loads(berth(*simulate, "--make-room=pod/plans/big"))
+            assert (plan["moves"], plan["provenMinimum"]) == (1, True)
+            perform(cluster, plan["commands"])
+            wait_until("all pods to run", lambda: len(ready_on(cluster)) == 4)
+            assert cluster.api.get(f"{_PODS}/big")["spec"]["nodeName"] == plan["steps"][0]["node"]
