@@ -2,6 +2,7 @@
 
     python -m e2e.perf.packing TRACE_FOLDER
     python -m e2e.perf.packing TRACE_FOLDER --workloads cpu250:shared --profiles stranded --seeds 7,8
+    python -m e2e.perf.packing TRACE_FOLDER --one-by-one
 
 The folder is `data/csv` of hkust-adsl/kubernetes-scheduler-simulator. The trace and the protocol are from Qizhen Weng,
 Lingyun Yang, Yinghao Yu, Wei Wang, Xiaochuan Tang, Guodong Yang and Liping Zhang, "Beware of Fragmentation", USENIX
@@ -162,6 +163,27 @@ def measure(nodes: Sequence[dict[str, str]], pods: Sequence[Pod], profile: str, 
     return Figures(allocated, percent(8), percent(0), 1000 * seconds / len(pods))
 
 
+def replay(nodes: Sequence[dict[str, str]], pods: Sequence[Pod], profile: str, seed: int, *, shared: bool) -> Figures:
+    """Let one pod arrive each second, so that no profile knows the later ones."""
+    manifests = [manifest(index, pod, shared=shared) for index, pod in enumerate(pods)]
+    for index, each in enumerate(manifests):
+        each["metadata"]["annotations"] = {"berth.dev/arrival": f"{index}s"}
+    with tempfile.TemporaryDirectory() as directory:
+        folder = Path(directory)
+        inputs = ["-f", write(folder / "cluster.json", list(cluster(nodes, pods, shared=shared)))]
+        inputs += ["--replay", write(folder / "pods.json", manifests), "--config", config(profile, folder)]
+        text, seconds = berth(folder, *inputs, "--seed", seed, "-o", "compact-json")
+    (result,) = json.loads(text)["replays"]
+
+    def percent(size: str) -> float:
+        waiting = result["waitingBySize"].get(size)
+        return 100 - 100 * waiting["neverStarted"] / waiting["pods"] if waiting else 0
+
+    allocated = 100 * result["measures"]["allocated"][f"devices of {DRIVER}" if shared else GPU]["peak"]
+    eight = percent("claim gpu-8-1000" if shared else f"8 {GPU}")
+    return Figures(allocated, eight, percent("no devices"), 1000 * seconds / len(pods))
+
+
 def write(path: Path, items: Sequence[dict[str, Any]]) -> Path:
     """Write manifests as a List, and return the path."""
     path.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": items}), encoding="utf-8")
@@ -176,7 +198,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--workloads", default=WORKLOADS, help="(default %(default)s)")
     parser.add_argument("--profiles", default="most,ratio,stranded", help="(default %(default)s)")
     parser.add_argument("--seeds", default="0,1,2,3,4", help="(default %(default)s)")
+    parser.add_argument("--one-by-one", action="store_true", help="replay arrivals; by default all pods are pending")
     options = parser.parse_args(arguments)
+    run = replay if options.one_by_one else measure
     nodes = read(options.trace, "node_list_gpu_node")
     gpus = sum(int(node["gpu"]) for node in nodes)
     print(f"{'workload':18}{'profile':10}{'GPUs %':>8}{'8-GPU pods %':>14}{'no-GPU pods %':>15}{'CPU ms/pod':>12}")
@@ -185,7 +209,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         results: dict[str, list[Figures]] = {profile: [] for profile in options.profiles.split(",")}
         for seed in map(int, options.seeds.split(",")):
             for profile, found in results.items():
-                found.append(measure(nodes, draw(rows, gpus, seed, shared=shared), profile, seed, shared=shared))
+                found.append(run(nodes, draw(rows, gpus, seed, shared=shared), profile, seed, shared=shared))
         for profile, found in results.items():
             mean = Figures(*map(statistics.mean, zip(*found, strict=True)))
             figures = f"{mean.allocated:8.2f}{mean.eight:14.1f}{mean.without:15.1f}{mean.cpu:12.2f}"
