@@ -157,8 +157,9 @@ def _evaluation_parts(
         parts.append(Styled(_describe_change(recorded, fresh)))
     if fresh.summary.result == _SCHEDULED:
         parts += why_not_parts(evaluation.why_not) if evaluation.why_not is not None else ()
-        compared = explanation.compared if simulated and recorded is None else ()
-        parts += placement(fresh, compared or comparisons(fresh, asked), asked=asked)
+        # Without a recorded decision, the explanation's comparisons are of this one, and may have the plugins' causes.
+        known = {one.other: one for one in explanation.compared} if recorded is None else {}
+        parts += placement(fresh, [known.get(one.other, one) for one in comparisons(fresh, asked)], asked=asked)
     elif evaluation.why_not is not None:
         parts += why_not_parts(evaluation.why_not)
     else:

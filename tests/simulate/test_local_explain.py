@@ -43,6 +43,13 @@ def test_gives_the_cause_of_a_score_difference_wherever_the_pod_is(bound_to):
     assert words["NodeResourcesFit"] in " ".join(lines(story(found)))
 
 
+def test_the_story_compares_a_node_that_the_explanation_was_not_asked_about():
+    found = evaluate_here([*NODES, node("c").capacity(cpu="1").build(), pod("p").cpu("2").build()], "default", "p")
+    text = " ".join(lines(story(found, asked=("c",))))
+    assert "Insufficient cpu" in text
+    assert "25% against 50% of CPU requested" in text
+
+
 def test_explains_an_unschedulable_pod():
     found = evaluate_here([*NODES, pod("p").cpu("9").build()], "default", "p")
     assert found.evaluation.decision.summary.message.startswith("0/2 nodes are available: 2 Insufficient cpu.")
