@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 from e2e import berth, devices
 from e2e.chart import CHART
 from e2e.controlplane import ControlPlane, Options
-from e2e.volcano import CRDS, Workloads, eventually, install_crds
+from e2e.volcano import CRDS, Workloads, eventually, grant_roles, install_crds
 from scheduler.cli.main import main
 
 if TYPE_CHECKING:
@@ -31,9 +31,7 @@ def control_plane(helm: Helm) -> Iterator[ControlPlane]:
     with ControlPlane(Options(apiserver_arguments=admission, **devices.CONTROL_PLANE)) as cluster:
         reader = "rbac.metricsReaders[0]"
         scraper = f"--set={reader}.kind=ServiceAccount,{reader}.name=default,{reader}.namespace=default"
-        for item in helm.render("--set=volcano.enabled=true", scraper):
-            if item["kind"] == "ServiceAccount" or item["apiVersion"].startswith(RBAC):
-                cluster.api.apply(item)
+        grant_roles(cluster, helm, scraper)
         install_crds(cluster, CRDS)
         install_crds(cluster, CHART / "crds" / "schedulerprofiles.yaml")
         cluster.add_nodes(len(NODES), cpu="64")

@@ -2,8 +2,6 @@
 
 import itertools
 import json
-import subprocess
-import sys
 
 import pytest
 import yaml
@@ -11,7 +9,9 @@ import yaml
 from e2e import device_lab
 from e2e.berth import ROOT, Berth, configuration, placements, pod
 from e2e.controlplane import ControlPlane, HollowKubelet
-from e2e.volcano import CRDS, Workloads, eventually, install_crds, write_conf
+from e2e.test_explain import run
+from e2e.volcano import CRDS, Workloads, eventually, grant_roles, install_crds, write_conf
+from scheduler.api.volcano import GROUP_NAME
 
 GPU = "nvidia.com/gpu"
 NUMBERS = itertools.count()
@@ -28,9 +28,7 @@ def documented_conf():
 def cluster(helm):
     """Three nodes with 4 GPUs each."""
     with ControlPlane() as cluster, HollowKubelet(cluster.api):
-        for item in helm.render("--set", "volcano.enabled=true"):
-            if item["kind"] == "ServiceAccount" or item["apiVersion"].startswith("rbac."):
-                cluster.api.apply(item)
+        grant_roles(cluster, helm)
         install_crds(cluster, CRDS)
         cluster.add_nodes(3, zones=0, resources={GPU: "4"})
         yield cluster
@@ -59,7 +57,7 @@ def submit(work, name, gpus, scheduler):
     manifest["spec"]["containers"][0]["resources"]["limits"] = {GPU: gpus}
     if scheduler == "volcano":
         work.group(name, 1)
-        manifest["metadata"]["annotations"] = {"scheduling.k8s.io/group-name": name}
+        manifest["metadata"]["annotations"] = {GROUP_NAME: name}
     work.api.create(manifest)
 
 
@@ -70,8 +68,9 @@ def run_small_pods(work, scheduler):
 
 
 def berth(cluster, *arguments):
-    command = [sys.executable, "-m", "scheduler", *map(str, arguments), f"--kubeconfig={cluster.kubeconfig()}"]
-    return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
+    result = run(cluster.kubeconfig(), *arguments)
+    assert result.returncode == 0, result.stderr
+    return result.stdout
 
 
 def test_a_local_evaluation_says_what_is_preserved(cluster, work):

@@ -7,7 +7,7 @@ import pytest
 from e2e.berth import Berth, configuration, events, overcommitted, pod
 from e2e.chart import CHART
 from e2e.controlplane import ControlPlane, HollowKubelet
-from e2e.volcano import CRDS, DEFAULT_CONF, QUEUES, Workloads, eventually, install_crds, start, write_conf
+from e2e.volcano import CRDS, DEFAULT_CONF, QUEUES, Workloads, eventually, grant_roles, install_crds, start, write_conf
 from scheduler.api.volcano import API_VERSION, GROUP_MIN_MEMBER
 
 RBAC = "rbac.authorization.k8s.io"
@@ -18,9 +18,7 @@ NUMBERS = itertools.count()
 @pytest.fixture(scope="module")
 def volcano_cluster(helm):
     with ControlPlane() as cluster, HollowKubelet(cluster.api):
-        for item in helm.render("--set", "volcano.enabled=true"):
-            if item["kind"] == "ServiceAccount" or item["apiVersion"].startswith(RBAC):
-                cluster.api.apply(item)
+        grant_roles(cluster, helm)
         create(cluster, "scheduling.k8s.io/v1", "PriorityClass", "high", value=1000)
         role = {"apiGroup": RBAC, "kind": "ClusterRole", "name": "system:monitoring"}
         account = {"kind": "ServiceAccount", "namespace": "default", "name": "default"}

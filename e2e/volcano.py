@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
     from pathlib import Path
 
-    from e2e.chart import Object
+    from e2e.chart import Helm, Object
     from e2e.controlplane import ControlPlane
 
 CRDS = CHART / "volcano" / "crds.yaml"
@@ -27,6 +27,13 @@ DEFAULT_CONF = (CHART / "volcano" / "scheduler.conf").read_text()
 def eventually(what: str, condition: Callable[[], Any]) -> Any:
     """Wait for a condition, long enough for a loaded machine."""
     return wait_until(what, condition, timeout=90, interval=0.1)
+
+
+def grant_roles(cluster: ControlPlane, helm: Helm, *flags: str) -> None:
+    """Create the chart's ServiceAccount and roles, with Volcano enabled. `flags` are further arguments for Helm."""
+    for item in helm.render("--set=volcano.enabled=true", *flags):
+        if item["kind"] == "ServiceAccount" or item["apiVersion"].startswith("rbac.authorization.k8s.io"):
+            cluster.api.apply(item)
 
 
 def install_crds(cluster: ControlPlane, file: Path) -> None:
