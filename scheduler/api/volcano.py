@@ -30,7 +30,12 @@ TOPOLOGY_TIER: Final = "volcano.sh/network-topology-highest-tier"
 CLOSED_BY_PARENT: Final = "volcano.sh/closed-by-parent"
 SCHEDULER_NAME: Final = "berth.dev/scheduler-name"
 """On a PodGroup, the scheduler that it belongs to while it has no pods."""
-POD_ANNOTATIONS: Final = frozenset(
+COOLDOWN_TIME: Final = "volcano.sh/cooldown-time"
+STRATEGY_TYPE: Final = "volcano.sh/resource-strategy-scoring-type"
+STRATEGY_WEIGHT: Final = "volcano.sh/resource-strategy-weight"
+PLUGIN_ANNOTATIONS: Final = frozenset({COOLDOWN_TIME, STRATEGY_TYPE, STRATEGY_WEIGHT})
+"""The pod annotations that only single plugins read."""
+POD_ANNOTATIONS: Final = PLUGIN_ANNOTATIONS | frozenset(
     {GROUP_NAME, QUEUE_NAME, GROUP_MIN_MEMBER, TASK_SPEC, TASK_PRIORITY, PREEMPTABLE, TOPOLOGY_MODE, TOPOLOGY_TIER}
 )
 """The pod annotations that decisions depend on."""

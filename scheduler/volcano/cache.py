@@ -290,7 +290,7 @@ def _update_group(job: Job, group: PodGroup) -> None:
 
 def _task_inputs(task: Task) -> object:
     pod = replace(task.pod, resource_version="", scheduled_condition=None, condition_types=(), start_time=None, row=0)
-    return task.job, task.role, task.priority, task.preemptable, astuple(pod)
+    return task.job, task.role, task.priority, task.preemptable, task.annotations, astuple(pod)
 
 
 def _group_inputs(job: Job) -> object:

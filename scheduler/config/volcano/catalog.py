@@ -38,6 +38,8 @@ def _is_positive_duration(value: object) -> bool:
 
 _INT: Final = ArgumentType("an integer", _is_int)
 _COUNT: Final = ArgumentType("a non-negative integer", lambda value: _is_int(value) and value >= 0)
+_POSITIVE: Final = ArgumentType("a positive integer", lambda value: _is_int(value) and value > 0)
+_RATIO: Final = ArgumentType("a non-negative number", lambda value: _is_number(value) and value >= 0)
 _FACTOR: Final = ArgumentType("a number of at least 1", lambda value: _is_number(value) and value >= 1)
 _BOOL: Final = ArgumentType("true or false", lambda value: as_bool(value) is not None)
 _STRING: Final = ArgumentType("a string", lambda value: isinstance(value, str))
@@ -45,6 +47,7 @@ _LIST: Final = ArgumentType("a list", lambda value: isinstance(value, list))
 _DURATION: Final = ArgumentType('a positive duration such as "1h30m"', _is_positive_duration)
 
 _ERROR_CACHE: Final = {"predicateErrorCacheEnable": _BOOL}
+_GANG_EVICTION: Final = {"maxDomains": _POSITIVE, "allowWholeBundle": _BOOL}
 _PREDICATES: Final = (
     "NodeAffinity", "NodePorts", "TaintToleration", "PodAffinity", "NodeVolumeLimits", "VolumeZone",
     "PodTopologySpread", "VolumeBinding", "Cache",
@@ -53,8 +56,15 @@ _SCORERS: Final = (
     "leastrequested", "mostrequested", "balancedresource", "nodeaffinity", "podaffinity", "tainttoleration",
     "imagelocality", "podtopologyspread",
 )  # fmt: skip
+_OTHER_DEVICE_SHARING: Final = {
+    "GPUSharing": "older GPU sharing (volcano.sh/gpu-memory)",
+    "GPUNumber": "older GPU sharing (volcano.sh/gpu-number)",
+    "AscendMindClusterVNPU": "sharing of Ascend devices",
+    "AscendHAMiVNPU": "sharing of Ascend devices",
+}
 
 LEAST_STRANDED: Final = "leaststranded"
+NETWORK_TOPOLOGY: Final = "network-topology-aware"
 
 ACTIONS: Final[Mapping[str, Mapping[str, ArgumentType]]] = {
     "enqueue": {},
@@ -69,6 +79,8 @@ ACTIONS: Final[Mapping[str, Mapping[str, ArgumentType]]] = {
         "maxCandidateNodesAbsolute": _INT,
     },
     "reclaim": _ERROR_CACHE,
+    "gangpreempt": _GANG_EVICTION,
+    "gangreclaim": _GANG_EVICTION,
 }
 PLUGINS: Final[Mapping[str, Mapping[str, ArgumentType]]] = {
     "binpack": {"binpack.weight": _INT, "binpack.cpu": _COUNT, "binpack.memory": _COUNT, "binpack.resources": _STRING},
@@ -78,9 +90,25 @@ PLUGINS: Final[Mapping[str, Mapping[str, ArgumentType]]] = {
         "capacity.DRAConsumableCapacityEnable": _BOOL,
     },
     "conformance": {},
+    "deviceshare": {
+        **{f"deviceshare.{name}Enable": _BOOL for name in ("VGPU", "NodeLock", *_OTHER_DEVICE_SHARING)},
+        "deviceshare.SchedulePolicy": _STRING,
+        "deviceshare.ScheduleWeight": _INT,
+        "deviceshare.KnownGeometriesCMName": _STRING,
+        "deviceshare.KnownGeometriesCMNamespace": _STRING,
+    },
     "drf": {},
     "gang": {},
     LEAST_STRANDED: {"leaststranded.weight": _COUNT},
+    NETWORK_TOPOLOGY: {
+        "weight": _COUNT,
+        "hypernode.binpack.cpu": _COUNT,
+        "hypernode.binpack.memory": _COUNT,
+        "hypernode.binpack.resources": _STRING,
+        "hypernode.binpack.normal-pod.enable": _BOOL,
+        "hypernode.binpack.normal-pod.fading": _RATIO,
+        "hypernode.gradient.evict.max-hypernodes": _POSITIVE,
+    },
     "nodegroup": {"strict": _BOOL, "enablePreferredOrder": _BOOL},
     "nodeorder": {f"{name}.weight": _INT for name in _SCORERS},
     "overcommit": {"overcommit-factor": _FACTOR},
@@ -100,9 +128,9 @@ PLUGINS: Final[Mapping[str, Mapping[str, ArgumentType]]] = {
 ALIASES: Final = {"LeastStranded": LEAST_STRANDED}
 """Berth's own plugins, by their names in ordinary profiles."""
 
-UNSUPPORTED_ACTIONS: Final = ("gangpreempt", "gangreclaim", "shuffle")
+UNSUPPORTED_ACTIONS: Final = ("shuffle",)
 UNSUPPORTED_PLUGINS: Final = (
-    "cdp", "deviceshare", "extender", "network-topology-aware", "numa-aware", "rescheduling", "resource-strategy-fit",
+    "cdp", "extender", "numa-aware", "rescheduling", "resource-strategy-fit",
     "task-topology", "tdm", "usage",
 )  # fmt: skip
 UNSUPPORTED_OPTIONS: Final = {
@@ -110,13 +138,14 @@ UNSUPPORTED_OPTIONS: Final = {
     ("preempt", "enableTopologyAwarePreemption"): "topology-aware preemption",
     ("capacity", "capacity.DynamicResourceAllocationEnable"): "queue quotas for DRA devices",
     ("capacity", "capacity.DRAConsumableCapacityEnable"): "queue quotas for DRA devices",
+    **{("deviceshare", f"deviceshare.{name}Enable"): feature for name, feature in _OTHER_DEVICE_SHARING.items()},
 }
 """Switches and arguments that must not be true, and the feature that each enables."""
 
 
 def argument_types(name: str, arguments: Arguments) -> Mapping[str, ArgumentType]:
-    """Return the arguments that an action or plugin reads. binpack has a weight for each resource that it lists."""
-    if name == "binpack":
-        resources = filter(None, map(str.strip, arguments.get_str("binpack.resources").split(",")))
-        return {**PLUGINS[name], **{f"binpack.resources.{resource}": _COUNT for resource in resources}}
+    """Return the arguments that an action or plugin reads. One that packs has a weight for each listed resource."""
+    if key := {"binpack": "binpack.resources", NETWORK_TOPOLOGY: "hypernode.binpack.resources"}.get(name):
+        resources = filter(None, map(str.strip, arguments.get_str(key).split(",")))
+        return {**PLUGINS[name], **{f"{key}.{resource}": _COUNT for resource in resources}}
     return ACTIONS[name] if name in ACTIONS else PLUGINS[name]

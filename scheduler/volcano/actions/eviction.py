@@ -23,8 +23,8 @@ if TYPE_CHECKING:
 NEVER: Final = "Never"
 
 
-def starving_jobs(session: Session) -> dict[str, list[Job]]:
-    """Return the jobs that may evict, by queue."""
+def starving_jobs(session: Session, *, with_topology: bool = True) -> dict[str, list[Job]]:
+    """Return the jobs that may evict, by queue. Those that have a network topology count only `with_topology`."""
 
     def is_starving(job: Job) -> bool:
         starving = False
@@ -32,7 +32,8 @@ def starving_jobs(session: Session) -> dict[str, list[Job]]:
             starving = session.tiers.job_starving(job)
         return starving  # noqa: RET504 - `isolate` catches exceptions
 
-    return by_queue(filter(session.by_demand(is_starving), session.waiting_jobs()))
+    jobs = (job for job in session.waiting_jobs() if with_topology or not job.has_topology)
+    return by_queue(filter(session.by_demand(is_starving), jobs))
 
 
 def worth_trying(session: Session, task: Task) -> Mask:

@@ -27,7 +27,7 @@ _EVICTABLE: Final = (TaskStatus.BOUND, TaskStatus.RUNNING)
 
 def preempt(session: Session) -> None:
     """Run both passes for each queue that has starving jobs."""
-    starving, preemption = starving_jobs(session), _Preemption(session)
+    starving, preemption = starving_jobs(session, with_topology=False), _Preemption(session)
     for queue in session.order.queues(starving).drain():
         members = session.jobs.usage[queue.name].jobs.values()
         pool = VictimPool(session, members, _EVICTABLE, partial(_victims, session, same_job=False))

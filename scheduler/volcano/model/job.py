@@ -75,6 +75,11 @@ class Job:
         self._phase = phase
         self.touch()
 
+    @property
+    def has_topology(self) -> bool:
+        """Whether the group or one of its sub-groups has a network topology."""
+        return self.group.spec.network_topology is not None
+
     def touch(self) -> None:
         """Note a change."""
         self.version += 1

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 
 from scheduler.api.resource_names import PODS
-from scheduler.api.volcano import GROUP_NAME, PREEMPTABLE, TASK_PRIORITY, TASK_SPEC
+from scheduler.api.volcano import GROUP_NAME, PLUGIN_ANNOTATIONS, PREEMPTABLE, TASK_PRIORITY, TASK_SPEC
 from scheduler.config.volcano.types import as_bool
 from scheduler.volcano.model.resource import Resource
 
@@ -58,6 +58,8 @@ class Task(msgspec.Struct, gc=False, eq=False, kw_only=True):
     preemptable: bool
     index: int | None
     """The number that ends a name of the form job-role-number."""
+    annotations: tuple[tuple[str, str], ...] = ()
+    """The pod's `PLUGIN_ANNOTATIONS`."""
 
     @property
     def gated(self) -> bool:
@@ -97,6 +99,7 @@ def new_task(pod: Pod, info: PodInfo) -> Task:
         priority_class=pod.spec.priority_class_name,
         preemptable=as_bool(annotations.get(PREEMPTABLE, labels.get(PREEMPTABLE, "true"))) is True,
         index=_integer(suffix, 64) if "-" in prefix else None,
+        annotations=tuple([item for item in annotations.items() if item[0] in PLUGIN_ANNOTATIONS]),
     )
 
 

@@ -19,6 +19,7 @@ from scheduler.volcano.nodes.columns import NodeColumns
 from scheduler.volcano.nodes.fit import Fit, Rejection
 from scheduler.volcano.nodes.profile import build_profile
 from scheduler.volcano.nodes.scorer import NodeOrderArgs, NodeOrderScorer
+from scheduler.volcano.plugins.registry import PLUGINS
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -50,6 +51,10 @@ class NodePool:
         if conf.plugin(LEAST_STRANDED) is not None:
             plugin = (former and former.least_stranded) or IN_TREE["LeastStranded"](None, handle)
             self.least_stranded = self.profile.plugins[LEAST_STRANDED] = cast("ScorePlugin", plugin)
+        for key in dict.fromkeys(option.name for option in conf.plugins):
+            companion = PLUGINS[key].companion(conf, handle, former.profile.plugins.get(key) if former else None)
+            if companion is not None:
+                self.profile.plugins[key] = companion
         self._terminating: dict[str, list[PodInfo]] = {}
         self._touched = self.state.pods.follow()
         self._table_version = -1

@@ -2,43 +2,55 @@
 
 from __future__ import annotations
 
+import pkgutil
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final
 
-from scheduler.volcano.plugins.binpack import Binpack
-from scheduler.volcano.plugins.capacity import Capacity
-from scheduler.volcano.plugins.conformance import Conformance
-from scheduler.volcano.plugins.drf import Drf
-from scheduler.volcano.plugins.gang import Gang
-from scheduler.volcano.plugins.leaststranded import LeastStranded
-from scheduler.volcano.plugins.nodegroup import NodeGroup
-from scheduler.volcano.plugins.nodeorder import NodeOrder
-from scheduler.volcano.plugins.overcommit import Overcommit
-from scheduler.volcano.plugins.pdb import Pdb
-from scheduler.volcano.plugins.predicates import Predicates
-from scheduler.volcano.plugins.priority import Priority
-from scheduler.volcano.plugins.proportion import Proportion
-from scheduler.volcano.plugins.resourcequota import NamespaceQuota
-from scheduler.volcano.plugins.sla import Sla
-
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Iterator
 
     from scheduler.volcano.session.plugin import Plugin
 
-PLUGINS: Final[Mapping[str, type[Plugin]]] = {
-    "binpack": Binpack,
-    "capacity": Capacity,
-    "conformance": Conformance,
-    "drf": Drf,
-    "gang": Gang,
-    "leaststranded": LeastStranded,
-    "nodegroup": NodeGroup,
-    "nodeorder": NodeOrder,
-    "overcommit": Overcommit,
-    "pdb": Pdb,
-    "predicates": Predicates,
-    "priority": Priority,
-    "proportion": Proportion,
-    "resourcequota": NamespaceQuota,
-    "sla": Sla,
+_CLASSES: Final = {
+    "binpack": "binpack:Binpack",
+    "capacity": "capacity:Capacity",
+    "cdp": "cdp:Cooldown",
+    "conformance": "conformance:Conformance",
+    "deviceshare": "deviceshare:DeviceShare",
+    "drf": "drf:Drf",
+    "gang": "gang:Gang",
+    "leaststranded": "leaststranded:LeastStranded",
+    "network-topology-aware": "network_topology:NetworkTopologyAware",
+    "nodegroup": "nodegroup:NodeGroup",
+    "nodeorder": "nodeorder:NodeOrder",
+    "overcommit": "overcommit:Overcommit",
+    "pdb": "pdb:Pdb",
+    "predicates": "predicates:Predicates",
+    "priority": "priority:Priority",
+    "proportion": "proportion:Proportion",
+    "resource-strategy-fit": "resource_strategy_fit:ResourceStrategyFit",
+    "resourcequota": "resourcequota:NamespaceQuota",
+    "sla": "sla:Sla",
+    "task-topology": "task_topology:TaskTopology",
+    "usage": "usage:Usage",
 }
+
+
+class _Registry(Mapping[str, "type[Plugin]"]):
+    """Imports a plugin's module when the plugin is first looked up."""
+
+    def __getitem__(self, name: str) -> type[Plugin]:
+        plugin: type[Plugin] = pkgutil.resolve_name(f"{__package__}.{_CLASSES[name]}")
+        return plugin
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(_CLASSES)
+
+    def __len__(self) -> int:
+        return len(_CLASSES)
+
+    def __or__(self, other: Mapping[str, type[Plugin]]) -> dict[str, type[Plugin]]:
+        return {**self, **other}
+
+
+PLUGINS: Final[Mapping[str, type[Plugin]]] = _Registry()

@@ -10,8 +10,10 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping, Sequence
 
     from scheduler.cache.state import ClusterState
-    from scheduler.config.volcano.types import PluginOption
+    from scheduler.config.volcano.types import PluginOption, VolcanoConf
+    from scheduler.framework import interface
     from scheduler.framework.cycle import Cycle
+    from scheduler.framework.handle import Handle
     from scheduler.volcano.model.job import Job
     from scheduler.volcano.model.queue import QueueInfo
     from scheduler.volcano.model.resource import Resource
@@ -65,6 +67,16 @@ class Plugin:
         self.option = option
         self.session = session
 
+    @classmethod
+    def companion(cls, conf: VolcanoConf, handle: Handle, former: interface.Plugin | None) -> interface.Plugin | None:
+        """Return the part of the plugin that outlives sessions, if it has one. Raises ValueError for bad arguments.
+
+        It declares the plugin's watches, polls and permissions, and is in `session.nodes.profile.plugins` under the
+        plugin's name. `former` is the one from before a reload.
+        """
+        del conf, handle, former
+        return None
+
     def close(self) -> None:
         """Report to `session.result` after the last action."""
 
@@ -83,6 +95,14 @@ class TaskOrder(Plugin, abc.ABC):
     @abc.abstractmethod
     def task_key(self, task: Task) -> float:
         """Return a sort key. Lower goes first."""
+
+
+class TaskComparison(Plugin, abc.ABC):
+    """Orders the tasks of a job in a way that no sort key expresses."""
+
+    @abc.abstractmethod
+    def compare_tasks(self, left: Task, right: Task) -> float:
+        """Return a negative number if `left` goes first, and 0 for a tie."""
 
 
 class QueueOrder(Plugin, abc.ABC):
