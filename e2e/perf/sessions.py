@@ -22,6 +22,7 @@ import msgspec
 from e2e import berth
 from e2e.chart import CHART
 from scheduler.api.decode import decode_object
+from scheduler.api.hypernodes import HYPER_NODES
 from scheduler.api.volcano import API_VERSION, GROUP_NAME
 from scheduler.assembly.build import assemble, connect
 from scheduler.client.kinds import PODS, resource_for_kind
@@ -37,11 +38,14 @@ from scheduler.volcano.runner import runner_of
 from scheduler.volcano.status.reporter import StatusReporter
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Iterable, Sequence
+
+    from scheduler.api.kinds import Kind
 
 Object = dict[str, Any]
 CONF = (CHART / "volcano" / "scheduler.conf").read_text()
 NODE_CPUS = 16
+_CUSTOM: dict[str, Kind[Any]] = {"PodGroup": POD_GROUPS, "Queue": QUEUES, "HyperNode": HYPER_NODES}
 SCENARIOS = {
     "running": "running",
     "oversized": "whose pods fit on no node",
@@ -110,7 +114,7 @@ def _node(name: str) -> Object:
     return {"apiVersion": "v1", "kind": "Node", "metadata": meta, "status": status}
 
 
-class _Bench:
+class Bench:
     """A scheduler on an in-memory cluster, with a clock that skips the rests between sessions."""
 
     def __init__(self, conf: str) -> None:
@@ -131,13 +135,19 @@ class _Bench:
         connect(self.scheduler, self.cluster)
         self.cluster.sync()
 
-    def put(self, items: Sequence[Object]) -> None:
-        custom = {"PodGroup": POD_GROUPS, "Queue": QUEUES}
+    @staticmethod
+    def decode(item: Object) -> Any:
+        """Return a manifest in the form that the cluster stores."""
+        kind = _CUSTOM.get(item["kind"])
+        return kind.stored(item) if kind else decode_object(msgspec.json.encode(item))
+
+    def put(self, items: Iterable[Object]) -> None:
+        """Create objects."""
         for item in items:
-            kind = custom.get(item["kind"])
-            self.cluster.put(kind.stored(item) if kind else decode_object(msgspec.json.encode(item)))
+            self.cluster.put(self.decode(item))
 
     def delete(self, items: Sequence[Object]) -> None:
+        """Delete pods and PodGroups."""
         for item in items:
             resource = PODS if item["kind"] == "Pod" else resource_for_kind(POD_GROUPS)
             self.cluster.delete(resource, item["metadata"]["namespace"], item["metadata"]["name"])
@@ -157,7 +167,7 @@ class _Bench:
 
 async def measure(scenario: str, groups: int, nodes: int, rounds: int) -> Figures:
     """Return a scenario's figures. Raises RuntimeError if a new gang is not bound in its first session."""
-    bench = _Bench(conf_for(scenario))
+    bench = Bench(conf_for(scenario))
     bench.put([_node(f"node-{number}") for number in range(nodes)])
     bench.put([queue("root"), queue("default"), queue("small", capability={"cpu": "1"})])
     bench.put([item for number in range(groups) for item in crowd_gang(scenario, number, nodes)])
