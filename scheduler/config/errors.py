@@ -6,6 +6,7 @@ Source of the wording: apimachinery pkg/util/validation/field/errors.go.
 from __future__ import annotations
 
 import difflib
+import re
 from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
@@ -24,6 +25,8 @@ UNKNOWN_FIELD: Final = "unknown field"
 PLAIN: Final = ""
 
 _WITHOUT_VALUE: Final = frozenset({REQUIRED, FORBIDDEN})
+_SIMILARITY: Final = 0.75
+_WORD: Final = re.compile(r"[A-Z]+(?![a-z])|[A-Z]?[a-z]+|[0-9]+")
 
 
 class FieldError(msgspec.Struct, frozen=True, kw_only=True):
@@ -110,10 +113,25 @@ def unknown_field(path: str, known: Iterable[str], *, name: str = "") -> FieldEr
 
 
 def closest(name: str, known: Iterable[str]) -> str:
-    """`did you mean "..."?` for the known name most like `name`, or ""."""
-    by_lower = {candidate.lower(): candidate for candidate in known}
-    matches = difflib.get_close_matches(name.lower(), by_lower, n=1, cutoff=0.75)
+    """`did you mean "..."?` for the known name that `name` most probably misspells, or ""."""
+    by_lower = {candidate.lower(): candidate for candidate in known if _differs_by_spelling(name, candidate)}
+    matches = difflib.get_close_matches(name.lower(), by_lower, n=1, cutoff=_SIMILARITY)
     return f'did you mean "{by_lower[matches[0]]}"?' if matches else ""
+
+
+def words(name: str) -> list[str]:
+    """Split a name at punctuation and at changes of case, into lowercase words."""
+    return [word.lower() for word in _WORD.findall(name)]
+
+
+def _differs_by_spelling(name: str, candidate: str) -> bool:
+    """Return whether two names are alike apart from the words that they share, such as a plugin's prefix."""
+    ours, theirs = words(name), words(candidate)
+    left = "".join(word for word in ours if word not in theirs)
+    right = "".join(word for word in theirs if word not in ours)
+    if left.startswith(right) or right.startswith(left) or sorted(left) == sorted(right):
+        return True
+    return difflib.SequenceMatcher(None, right, left).ratio() >= _SIMILARITY
 
 
 def child(path: str, *names: str) -> str:

@@ -46,3 +46,22 @@ def test_closest_ignores_case_and_stays_silent_without_a_likeness():
 def test_child_joins_paths_and_starts_one():
     assert errors.child("a[0]", "b", "c") == "a[0].b.c"
     assert errors.child("", "b") == "b"
+
+
+@pytest.mark.parametrize(
+    ("name", "known", "is_hinted"),
+    [
+        ("predicate.GPUSharingEnable", "predicate.VolumeBindingEnable", False),
+        ("binpack.gpu", "binpack.cpu", False),
+        ("enableJobPriority", "enableJobReady", False),
+        ("podMinBackoffSeconds", "podMaxBackoffSeconds", False),
+        ("InPlacePodHorizontalScaling", "InPlacePodVerticalScaling", False),
+        ("binpack.cup", "binpack.cpu", True),
+        ("binpack.mem", "binpack.memory", True),
+        ("predicate.volumebindingenable", "predicate.VolumeBindingEnable", True),
+        ("predicates.VolumeBindEnabled", "predicate.VolumeBindingEnable", True),
+        ("percentage_of_nodes", "percentageOfNodesToScore", True),
+    ],
+)
+def test_shared_words_alone_make_no_hint(name, known, is_hinted):
+    assert bool(errors.closest(name, [known])) == is_hinted

@@ -94,6 +94,7 @@ PLUGINS: Final[Mapping[str, Mapping[str, ArgumentType]]] = {
         **{f"deviceshare.{name}Enable": _BOOL for name in ("VGPU", "NodeLock", *_OTHER_DEVICE_SHARING)},
         "deviceshare.SchedulePolicy": _STRING,
         "deviceshare.ScheduleWeight": _INT,
+        "deviceshare.GPUExclusiveRules": _LIST,
         "deviceshare.KnownGeometriesCMName": _STRING,
         "deviceshare.KnownGeometriesCMNamespace": _STRING,
     },
@@ -139,8 +140,21 @@ UNSUPPORTED_OPTIONS: Final = {
     ("capacity", "capacity.DynamicResourceAllocationEnable"): "queue quotas for DRA devices",
     ("capacity", "capacity.DRAConsumableCapacityEnable"): "queue quotas for DRA devices",
     **{("deviceshare", f"deviceshare.{name}Enable"): feature for name, feature in _OTHER_DEVICE_SHARING.items()},
+    ("deviceshare", "deviceshare.GPUExclusiveRules"): "rules for exclusive GPUs",
 }
-"""Switches and arguments that must not be true, and the feature that each enables."""
+"""Switches that must not be true and lists that must be empty, with the feature that each enables."""
+REMOVED_KEYS: Final = {
+    **{
+        f"predicate.{name}Enable": f"Volcano no longer reads it, and Berth lacks the {_OTHER_DEVICE_SHARING[name]}"
+        for name in ("GPUSharing", "GPUNumber")
+    },
+    **{
+        f"predicate.{name}Enable": f"Volcano moved it to the deviceshare plugin, as deviceshare.{name}Enable"
+        for name in ("VGPU", "NodeLock")
+    },
+    "predicate.ProportionalEnable": "Volcano moved it to the resource-strategy-fit plugin, as proportional.enable",
+}
+"""Arguments of earlier Volcano releases, and why each has no effect."""
 
 
 def argument_types(name: str, arguments: Arguments) -> Mapping[str, ArgumentType]:

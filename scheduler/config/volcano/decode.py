@@ -9,13 +9,14 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
 from scheduler.config.errors import ConfigError, FieldError, child, closest, invalid, plain, required, show_value
-from scheduler.config.volcano import catalog
+from scheduler.config.volcano import catalog, vendors
 from scheduler.config.volcano.types import Arguments, PluginOption, Switch, VolcanoConf, as_bool
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterator, Mapping
 
 _ENTRY_KEYS: Final = ("name", "arguments")
+_BUILT_IN: Final = (*catalog.PLUGINS, *catalog.UNSUPPORTED_PLUGINS)
 _ACTIONS_FORMAT: Final = 'expected a comma-separated string such as "enqueue, allocate, backfill"'
 
 
@@ -32,7 +33,8 @@ def decode_conf(document: Any, source: str) -> VolcanoConf:
         decoder.ignore("metrics", "no supported plugin reads node usage")
     if decoder.errors:
         raise ConfigError(source, decoder.errors)
-    return VolcanoConf(actions, tiers, configurations, tuple(f"{source}: {text}" for text in decoder.warnings))
+    warnings = tuple(f"{source}: {text}" for text in decoder.warnings)
+    return VolcanoConf(actions, tiers, configurations, warnings, tuple(dict.fromkeys(decoder.vendor_plugins)))
 
 
 class _Decoder:
@@ -41,6 +43,7 @@ class _Decoder:
     def __init__(self) -> None:
         self.errors: list[FieldError] = []
         self.warnings: list[str] = []
+        self.vendor_plugins: list[str] = []
 
     def ignore(self, path: str, reason: str) -> None:
         self.warnings.append(f"{path} is ignored: {reason}")
@@ -53,7 +56,8 @@ class _Decoder:
             return {}
         for key in value:
             if key not in known:
-                self.ignore(child(path, key), _with_hint("Volcano does not read this key", key, known))
+                reason = catalog.REMOVED_KEYS.get(key) or _with_hint("Volcano does not read this key", key, known)
+                self.ignore(child(path, key), reason)
         return {key: item for key, item in value.items() if key in known}
 
     def actions(self, value: Any) -> tuple[str, ...]:
@@ -117,8 +121,11 @@ class _Decoder:
                 yield path, PluginOption(name, self._switches(name, entry, path), arguments)
             elif name in catalog.UNSUPPORTED_PLUGINS:
                 self._unsupported(path, f'plugin "{name}"')
+            elif vendors.is_device_plugin(name):
+                self.vendor_plugins.append(name)
+                self.ignore(path, f'Berth cannot run the vendor plugin "{name}", and only counts its devices')
             else:
-                self.ignore(path, _with_hint(f'Volcano has no built-in plugin "{name}"', name, catalog.PLUGINS))
+                self.ignore(path, _with_hint(f'Volcano has no built-in plugin "{name}"', name, _BUILT_IN))
 
     def _switches(self, name: str, entry: Mapping[str, Any], path: str) -> dict[str, bool]:
         switches = {key: value for key, value in entry.items() if key not in _ENTRY_KEYS and value is not None}
@@ -142,7 +149,8 @@ class _Decoder:
 
     def _check_supported(self, name: str, options: Mapping[str, Any], path: str) -> None:
         for key, value in options.items():
-            if as_bool(value) and (feature := catalog.UNSUPPORTED_OPTIONS.get((name, key))):
+            is_on = bool(value) if isinstance(value, list) else as_bool(value)
+            if is_on and (feature := catalog.UNSUPPORTED_OPTIONS.get((name, key))):
                 self._unsupported(child(path, key), feature)
 
     def _unsupported(self, path: str, feature: str) -> None:

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any, Final
+
+from scheduler.config.volcano import vendors
 
 CHART_CONF: Final = "default"
 """The value of `berth simulate --volcano-conf` that stands for the conf of Volcano's chart."""
@@ -116,6 +118,8 @@ class VolcanoConf:
     tiers: tuple[tuple[PluginOption, ...], ...] = ()
     configurations: Mapping[str, Arguments] = field(default_factory=dict)
     warnings: tuple[str, ...] = field(default=(), compare=False)
+    vendor_plugins: tuple[str, ...] = ()
+    """The vendors' GPU and NPU plugins that the file lists and that Berth skips."""
 
     @property
     def plugins(self) -> tuple[PluginOption, ...]:
@@ -125,6 +129,10 @@ class VolcanoConf:
     def plugin(self, name: str) -> PluginOption | None:
         """Return the first entry of a plugin, or None if no tier lists it."""
         return next((option for option in self.plugins if option.name == name), None)
+
+    def vendor_notice(self, resources: Iterable[str]) -> str:
+        """Return the warning for a pod that requests `resources`, or "" if no skipped plugin concerns them."""
+        return vendors.notice(self.vendor_plugins, resources) if self.vendor_plugins else ""
 
     def action_arguments(self, action: str) -> Arguments:
         """Return the arguments of an action, which may be empty."""

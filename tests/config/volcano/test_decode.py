@@ -51,6 +51,7 @@ def test_every_unsupported_action_and_plugin_is_named_in_one_error():
         (conf("{name: gang, arguments: [a]}"), "arguments: .* expected a mapping"),
         (conf("{name: gang, enableJobOrder: 'false'}"), "without quotes"),
         (conf("{name: drf, enableHierarchy: true}"), "hierarchical drf"),
+        (conf("{name: deviceshare, arguments: {deviceshare.GPUExclusiveRules: [{a: b}]}}"), "Rules: .* exclusive GPUs"),
         (
             conf(rest="configurations: [{name: preempt, arguments: {enableTopologyAwarePreemption: 'true'}}]"),
             "topology-aware preemption",
@@ -89,3 +90,8 @@ def test_a_repeated_plugin_uses_the_last_arguments_and_a_repeated_action_the_fir
     assert [option.arguments for option in result.plugins] == [{"binpack.weight": 2}] * 2
     assert result.action_arguments("allocate") == {}
     assert len(result.warnings) == 2
+
+
+def test_an_argument_of_an_earlier_release_is_explained_without_a_hint():
+    (warning,) = parse_conf(conf("{name: predicates, arguments: {predicate.GPUSharingEnable: true}}")).warnings
+    assert warning.endswith("Volcano no longer reads it, and Berth lacks the older GPU sharing (volcano.sh/gpu-memory)")
