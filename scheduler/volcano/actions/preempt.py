@@ -11,6 +11,7 @@ from scheduler.volcano.actions.eviction import NEVER, VictimPool, evict_for, sta
 from scheduler.volcano.actions.screen import Room, Screen
 from scheduler.volcano.actions.search import ERROR_CACHE, NodeSearch
 from scheduler.volcano.model.task import TaskStatus
+from scheduler.volcano.nominations import STALE_NOMINATION, is_stale, victims_leaving
 from scheduler.volcano.session.statement import Statement
 
 if TYPE_CHECKING:
@@ -89,7 +90,11 @@ class _Preemption:
     def place(self, pool: VictimPool, statement: Statement, task: Task) -> bool:
         """Pipeline a task on the best-scoring node where evictions make room, and return whether there is one."""
         session, nodes = self._session, self._session.nodes
-        if task.pod.preemption_policy == NEVER or not self._may_preempt_again(task):
+        if task.pod.preemption_policy == NEVER:
+            return False
+        if not self._may_preempt_again(task):
+            if is_stale(session, task):
+                session.held(statement.job, STALE_NOMINATION)
             return False
         if (search := NodeSearch(session, task)).error is not None:
             return False
@@ -152,5 +157,5 @@ class _Preemption:
         lacks_state = topology is None and NODE_UNSCHEDULABLE in session.nodes.profile.plugins
         if fit.passes(row) and not lacks_state:
             return False
-        leaving = (pod for pod in state.pods.on_node(node) if pod.terminating and pod.preempted)
+        leaving = victims_leaving(session, node)
         return not fit.resolvable[row] or all(pod.priority >= task.pod.priority for pod in leaving)

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from scheduler.api.objects import PodCondition
 from scheduler.api.volcano import UNSCHEDULABLE
 from scheduler.volcano.model.result import JobResult, changed_keys
+from scheduler.volcano.nominations import new_nomination
 from scheduler.volcano.status.lanes import Lanes
 from scheduler.volcano.status.patching import timestamp
 
@@ -27,12 +28,13 @@ RESEND_AFTER: Final = 30.0
 class _Status(NamedTuple):
     reason: str
     message: str
-    nominated_node: str
+    nominated_node: str | None
+    """None leaves the nomination as it is."""
 
     def is_on(self, pod: PodInfo) -> bool:
         old = pod.scheduled_condition
         same = old is not None and (old.status, old.reason, old.message) == ("False", self.reason, self.message)
-        return same and self.nominated_node in ("", pod.nominated_node_name)
+        return same and self.nominated_node in (None, pod.nominated_node_name)
 
 
 class _Patch(NamedTuple):
@@ -64,7 +66,7 @@ class PodStatuses:
                     continue
                 if patch is None or patch.status != status or now - patch.queued_at >= RESEND_AFTER:
                     patch, write = _Patch(status, now), partial(self._write, pod, status)
-                    self._work.put(pod.namespace, _work_key(pod.uid), write, urgent=bool(status.nominated_node))
+                    self._work.put(pod.namespace, _work_key(pod.uid), write, urgent=status.nominated_node is not None)
                 self._unseen.setdefault(key, {})[pod.uid] = patch
         for uid in before:
             self._work.discard(_work_key(uid))
@@ -82,7 +84,7 @@ class PodStatuses:
         )
         self._events.record(pod.reference, "Warning", "FailedScheduling", status.message)
         self._writer.patch_pod_status(
-            pod.namespace, pod.name, pod.uid, conditions=[condition], nominated_node_name=status.nominated_node or None
+            pod.namespace, pod.name, pod.uid, conditions=[condition], nominated_node_name=status.nominated_node
         )
         await self._writer.status_written(pod.uid)
 
@@ -95,7 +97,7 @@ def _waiting(job: JobResult | SkippedJob | None) -> Iterator[tuple[PodInfo, _Sta
     if isinstance(job, JobResult):
         for task in job.waiting:
             if task.nominated_node or not job.deferred:
-                yield task.pod, _Status(task.reason, task.message or job.fit_error, task.nominated_node)
+                yield task.pod, _Status(task.reason, task.message or job.fit_error, new_nomination(job, task))
     elif job is not None:
         for pod in job.pods:
-            yield pod, _Status(UNSCHEDULABLE, job.message, "")
+            yield pod, _Status(UNSCHEDULABLE, job.message, None)
