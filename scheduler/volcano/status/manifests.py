@@ -20,6 +20,10 @@ if TYPE_CHECKING:
     from scheduler.api.pod import Pod
 
 GROUP_PREFIX: Final = "podgroup-"
+_COPIED_LABELS: Final = (api.PREEMPTABLE, api.COOLDOWN_TIME)
+_COPIED_ANNOTATIONS: Final = (*_COPIED_LABELS, "volcano.sh/revocable-zone")
+_BUDGETS: Final = ("volcano.sh/jdb-min-available", "volcano.sh/jdb-max-unavailable")
+"""A group gets the first of these annotations that the pod has."""
 
 DEFAULT_QUEUES: Final[tuple[dict[str, Any], ...]] = tuple(
     {
@@ -38,7 +42,7 @@ def group_name(pod: Pod) -> str:
 
 
 def group_for(pod: Pod, owner_annotations: Mapping[str, str] | None = None) -> dict[str, Any]:
-    """Return the manifest of that group. Raises ValueError for an invalid minimum size or quantity."""
+    """Return the manifest of that group. Raises ValueError for an invalid minimum size, tier or quantity."""
     meta, inherited = pod.metadata, owner_annotations or {}
     size = inherited.get(api.GROUP_MIN_MEMBER, "1")
     if not re.fullmatch(r"[0-9]{1,9}", size):
@@ -51,8 +55,8 @@ def group_for(pod: Pod, owner_annotations: Mapping[str, str] | None = None) -> d
     if pod.spec.priority_class_name:
         spec["priorityClassName"] = pod.spec.priority_class_name
     if api.TOPOLOGY_MODE in meta.annotations or api.TOPOLOGY_TIER in meta.annotations:
-        soft = meta.annotations.get(api.TOPOLOGY_MODE, "").lower() == "soft"
-        spec["networkTopology"] = {"mode": "soft" if soft else "hard"}  # unsupported, so it must hold the group
+        spec["networkTopology"] = _network_topology(meta.annotations)
+    budget = [key for key in _BUDGETS if key in meta.annotations][:1]
     owner = controller_of(meta) or OwnerReference(api_version="v1", kind="Pod", name=meta.name, uid=meta.uid)
     reference = {"apiVersion": owner.api_version, "kind": owner.kind, "name": owner.name, "uid": owner.uid}
     return {
@@ -62,16 +66,27 @@ def group_for(pod: Pod, owner_annotations: Mapping[str, str] | None = None) -> d
             "namespace": meta.namespace,
             "name": group_name(pod),
             "ownerReferences": [{**reference, "controller": True}],
-            "labels": _with_prefix(meta.labels, api.PREEMPTABLE),
+            "labels": _selected(meta.labels, _COPIED_LABELS),
             "annotations": {
                 **_with_prefix(inherited, "volcano.sh/"),
-                **_with_prefix(meta.annotations, api.PREEMPTABLE),
+                **_selected(meta.annotations, (*_COPIED_ANNOTATIONS, *budget)),
                 api.SCHEDULER_NAME: pod.spec.scheduler_name,
             },
         },
         "spec": spec,
         "status": {"phase": api.PENDING},
     }
+
+
+def _network_topology(annotations: Mapping[str, str]) -> dict[str, Any]:
+    """Read a pod's topology. As in Volcano, an unknown mode is hard, and a tier that is no Go int is left out."""
+    topology: dict[str, Any] = {"mode": "soft" if annotations.get(api.TOPOLOGY_MODE, "").lower() == "soft" else "hard"}
+    match = re.fullmatch(r"([+-]?)0*([0-9]{1,19})", annotations.get(api.TOPOLOGY_TIER, ""))
+    if match and -(2**63) <= (tier := int(match[1] + match[2])) < 2**63:
+        if tier < 0:  # The CRD rejects it.
+            raise ValueError(f"the annotation {api.TOPOLOGY_TIER} must not be negative, but is {tier}")
+        topology["highestTierAllowed"] = tier
+    return topology
 
 
 def min_resources(pods_and_counts: Iterable[tuple[Pod, int]]) -> dict[str, str]:
@@ -115,6 +130,10 @@ def _limits(pod: Pod) -> dict[str, int]:
     )
     limited = incoming_requests(replace(pod, spec=replace(spec, overhead={})))
     return {name: amount for name, amount in incoming_requests(replace(pod, spec=spec)).items() if limited.get(name)}
+
+
+def _selected(values: Mapping[str, str], keys: Iterable[str]) -> dict[str, str]:
+    return {key: values[key] for key in keys if key in values}
 
 
 def _with_prefix(values: Mapping[str, str], prefix: str) -> dict[str, str]:
