@@ -8,10 +8,9 @@ from typing import TYPE_CHECKING, Any
 from msgspec.structs import replace
 
 from scheduler.api.kinds import manifest_of
-from scheduler.api.objects import Namespace
 from scheduler.api.owners import controller_of
 from scheduler.api.type_names import VOLCANO_GANGS
-from scheduler.api.volcano import DEFAULT_QUEUE, QUEUE_NAME
+from scheduler.api.volcano import DEFAULT_QUEUE
 from scheduler.simulate.devices.claims import release_claims
 from scheduler.simulate.finding_log import not_simulated
 from scheduler.simulate.gang_kinds import GROUP_KINDS, NEEDS, groups_of, in_group
@@ -53,7 +52,8 @@ class Groups:
                 self._create(group, manifest_of(stored), created)
         if pod.spec.scheduler_name != self._volcano or VOLCANO_GANGS in groups_of(pod):
             return pod
-        from scheduler.volcano.status.manifests import group_for  # imported only when enabled
+        from scheduler.simulate.volcano.objects import note_namespace_queue  # imported only when enabled
+        from scheduler.volcano.status.manifests import group_for
 
         owner = controller_of(pod.metadata)
         if owner is not None:
@@ -61,9 +61,8 @@ class Groups:
             not_simulated(self._world, f"schedulerName {self._volcano}", message)
         group = VOLCANO_GANGS, pod.metadata.namespace, f"podgroup-{pod.metadata.uid}"
         manifest = group_for(pod)
-        namespace = self._world.of(Namespace).get(("", group[1]))
-        if namespace is not None and manifest["spec"]["queue"] == DEFAULT_QUEUE:
-            manifest["spec"]["queue"] = namespace.metadata.annotations.get(QUEUE_NAME, DEFAULT_QUEUE)
+        if manifest["spec"]["queue"] == DEFAULT_QUEUE:
+            note_namespace_queue(self._world, group[1])
         self._create(group, manifest, created)
         self._unfinished[group] += 1
         return in_group(pod, VOLCANO_GANGS, group[2])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import TYPE_CHECKING, Any
 
 import msgspec
@@ -10,15 +11,22 @@ from msgspec.structs import replace
 from scheduler.api.conditions import is_terminal
 from scheduler.api.objects import Namespace, ReplicaSet, StatefulSet
 from scheduler.api.owners import controller_of
+from scheduler.api.requests import incoming_requests
 from scheduler.api.volcano import DEFAULT_QUEUE, GROUP_NAME, OPEN, QUEUE_NAME
 from scheduler.simulate.admission import AdmissionError
+from scheduler.simulate.finding_log import not_simulated
+from scheduler.simulate.findings import Finding, FindingKind, counted
 from scheduler.simulate.world import key_of
 from scheduler.volcano.kinds import POD_GROUPS, QUEUES
 from scheduler.volcano.status.manifests import DEFAULT_QUEUES, group_for, group_name
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+
     from scheduler.api.kinds import Kind
     from scheduler.api.meta import Model
+    from scheduler.api.objects import Pod
+    from scheduler.config.volcano.types import VolcanoConf
     from scheduler.simulate.world import Key, World
 
 
@@ -73,8 +81,32 @@ def group_bare_pods(world: World, scheduler_name: str) -> None:
         world.put(replace(pod, metadata=replace(meta, annotations=meta.annotations | {GROUP_NAME: name})))
 
 
+def note_namespace_queues(world: World) -> None:
+    """Report the namespaces whose queue annotation is ignored for a new group."""
+    for group in map(POD_GROUPS.read, objects_of(world, POD_GROUPS).values()):
+        if not group.metadata.uid and group.spec.queue == DEFAULT_QUEUE:
+            note_namespace_queue(world, group.metadata.namespace)
+
+
+def note_namespace_queue(world: World, name: str) -> None:
+    """Report a namespace's queue annotation, if it has one. Neither the operator nor Volcano's controller reads it."""
+    namespace = world.of(Namespace).get(("", name))
+    if namespace is not None and namespace.metadata.annotations.get(QUEUE_NAME, DEFAULT_QUEUE) != DEFAULT_QUEUE:
+        message = (
+            f"its new PodGroups stay in the queue {DEFAULT_QUEUE}: the annotation {QUEUE_NAME} of a namespace "
+            "takes effect only with Volcano's webhook /podgroups/mutate, which is off by default"
+        )
+        not_simulated(world, f"Namespace {name}", message)
+
+
+def vendor_findings(conf: VolcanoConf, pods: Iterable[Pod]) -> list[Finding]:
+    """Return what the events of the pending `pods` would say about the vendor plugins that Berth skips."""
+    notices = Counter(conf.vendor_notice(incoming_requests(pod)) for pod in pods) if conf.vendor_plugins else {}
+    return [Finding(FindingKind.NOTE, counted(count, "pod"), text, count) for text, count in notices.items() if text]
+
+
 def apply_namespace_queues(world: World) -> None:
-    """Move new groups from the default queue to the queue that their namespace names."""
+    """Move new groups from the default queue to the queue that their namespace names, as /podgroups/mutate does."""
     for group in map(POD_GROUPS.read, list(objects_of(world, POD_GROUPS).values())):
         namespace = world.of(Namespace).get(("", group.metadata.namespace))
         queue = namespace.metadata.annotations.get(QUEUE_NAME) if namespace is not None else None
