@@ -152,10 +152,29 @@ class Queue(Model, frozen=True, kw_only=True):
     status: QueueStatus = field(default_factory=QueueStatus)
 
 
-class VolcanoJobSpec(Model, frozen=True, kw_only=True):
-    """The scheduler of a Volcano Job."""
+class TemplateSpec(Model, frozen=True, kw_only=True):
+    """The scheduler that a pod template names, if any."""
 
     scheduler_name: str = ""
+
+
+class TaskTemplate(Model, frozen=True, kw_only=True):
+    """The pod template of a Volcano Job's task."""
+
+    spec: TemplateSpec = field(default_factory=TemplateSpec)
+
+
+class VolcanoTask(Model, frozen=True, kw_only=True):
+    """A task of a Volcano Job."""
+
+    template: TaskTemplate = field(default_factory=TaskTemplate)
+
+
+class VolcanoJobSpec(Model, frozen=True, kw_only=True):
+    """The schedulers of a Volcano Job and of its tasks."""
+
+    scheduler_name: str = ""
+    tasks: tuple[VolcanoTask, ...] = ()
 
 
 class VolcanoJob(Model, frozen=True, kw_only=True):

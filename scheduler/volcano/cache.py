@@ -2,24 +2,24 @@
 
 from __future__ import annotations
 
+import time
 from contextlib import ExitStack, contextmanager
 from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import astuple, replace
 
-from scheduler.api.volcano import SCHEDULER_NAME, PodGroup
-from scheduler.cache.objects import NOT_LISTED
+from scheduler.api.volcano import PodGroup
 from scheduler.concurrency.suspension import checkpoint
-from scheduler.config.volcano.types import DEFAULT_SCHEDULER_NAME
 from scheduler.volcano.kinds import JOBS, POD_GROUPS, PRIORITY_CLASSES, QUEUES
 from scheduler.volcano.model.job import NO_GROUP, Job
 from scheduler.volcano.model.queue import QueueInfo
 from scheduler.volcano.model.result import SkippedJob
 from scheduler.volcano.model.roster import Roster
 from scheduler.volcano.model.task import TaskStatus, job_key, new_task
+from scheduler.volcano.ownership import UNCLAIMED_AFTER, Owner, owner_of
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Iterable, Iterator
+    from collections.abc import Callable, Collection, Iterable, Iterator
 
     from scheduler.api.kinds import Kind
     from scheduler.api.objects import Pod
@@ -44,6 +44,7 @@ class JobCache:
         self.queues: dict[str, QueueInfo] = {}
         self.ungrouped: dict[str, PodInfo] = {}
         """This scheduler's pending pods that name no group, by UID."""
+        self.clock: Callable[[], float] = time.monotonic
         self._state = state
         self._seen: dict[str, int] = {}
         self._queue_errors: dict[str, str] = {}
@@ -58,6 +59,9 @@ class JobCache:
         """The queue of each job of another scheduler that holds resources."""
         self._known_queues: dict[str, str] = {}
         self._known_owners: object = None
+        self._unclaimed: dict[str, float] = {}
+        """When each group of an unknown owner becomes ours, in that order."""
+        self._adopted: set[str] = set()
 
     def set_pod(self, pod: Pod, info: PodInfo | None = None) -> None:
         """Add or update any pod, including a finished one. Pass its record if one exists already."""
@@ -110,26 +114,15 @@ class JobCache:
             names += [(item.metadata.namespace, item.metadata.name) for item in store.all(POD_GROUPS.key)]
         for namespace, name in dict.fromkeys(names):
             self._read_group(namespace, name)
+        self._adopt_unclaimed()
 
     def is_ours(self, job: Job) -> bool:
         """Return whether this scheduler decides for a job and writes its status.
 
-        The job's pods say so. Without pods, the Volcano Job that owns the group or our operator's annotation does,
-        and the default is `volcano`.
+        It does if one of the job's pods names it. For the other cases, see `ownership`.
         """
-        if job.tasks:
-            return job.schedulers[self.name] > 0
-        store, scheduler = self._state.objects, job.group.metadata.annotations.get(SCHEDULER_NAME)
-        for owner in job.group.metadata.owner_references:
-            if (owner.api_version, owner.kind) == (JOBS.resource.api_version, JOBS.resource.kind):
-                stored = store.get(JOBS.key, job.namespace, owner.name)
-                if stored is None and store.errors.get(JOBS.key, NOT_LISTED).startswith(NOT_LISTED):
-                    return False  # Jobs can be watched, so the owner is about to arrive
-                try:
-                    scheduler = JOBS.read(stored).spec.scheduler_name if stored else scheduler
-                except ValueError:
-                    return False
-        return self.name == (scheduler or DEFAULT_SCHEDULER_NAME)
+        owner = self._owner(job)
+        return owner is Owner.WE or (owner is Owner.UNKNOWN and job.key in self._adopted)
 
     def select(self) -> tuple[dict[str, Job], dict[str, SkippedJob]]:
         """Return our jobs that can enter a session, with their priorities resolved, and those that cannot.
@@ -174,6 +167,26 @@ class JobCache:
                     self._put_task(task.with_pod(pod))
             yield
 
+    def _owner(self, job: Job) -> Owner:
+        if job.schedulers[self.name]:
+            return Owner.WE
+        return owner_of(self._state.objects, self.name, job.group, +job.schedulers)
+
+    def _adopt_unclaimed(self) -> None:
+        while self._unclaimed and self._unclaimed[key := next(iter(self._unclaimed))] <= self.clock():
+            del self._unclaimed[key]
+            self._adopted.add(key)
+            self.jobs[key].touch()
+            self.version += 1
+
+    def _track_owner(self, job: Job) -> None:
+        """Start the wait for another scheduler to claim a job, or end it."""
+        if self._owner(job) is not Owner.UNKNOWN:
+            self._unclaimed.pop(job.key, None)
+            self._adopted.discard(job.key)
+        elif job.key not in self._adopted:
+            self._unclaimed.setdefault(job.key, self.clock() + UNCLAIMED_AFTER)
+
     def _note_other_objects(self) -> None:
         """Mark the jobs whose queue has appeared or disappeared, or whose owner now names another scheduler."""
         store, queues = self._state.objects, self._queue_errors | dict.fromkeys(self.queues, "")
@@ -182,8 +195,10 @@ class JobCache:
         owners = store.version(JOBS.key), store.errors.get(JOBS.key)
         if owners != self._known_owners:
             for key, job in self.jobs.items():
-                if not job.tasks and self.is_ours(job) != (key in self._roster or key in self._skipped):
-                    job.touch()
+                if not job.schedulers[self.name]:
+                    self._track_owner(job)
+                    if self.is_ours(job) != (key in self._roster or key in self._skipped):
+                        job.touch()
         self._known_queues, self._known_owners = queues, owners
 
     def _classify(self, job: Job) -> None:
@@ -191,6 +206,7 @@ class JobCache:
         job.priority = self._priority(job)
         self._skipped.pop(key, None)
         self._foreign.pop(key, None)
+        self._track_owner(job)
         if not self.is_ours(job):
             self._roster.drop(key)
             if job.group is not NO_GROUP and not job.allocated.is_empty():
@@ -260,8 +276,9 @@ class JobCache:
     def _prune(self, job: Job) -> None:
         if job.group is NO_GROUP and not job.tasks:
             self._roster.drop(job.key)
-            for index in (self.jobs, self._changed, self._skipped, self._foreign):
+            for index in (self.jobs, self._changed, self._skipped, self._foreign, self._unclaimed):
                 index.pop(job.key, None)
+            self._adopted.discard(job.key)
 
     def _put_task(self, task: Task) -> None:
         if old := self.tasks.get(task.uid):

@@ -2,15 +2,20 @@
 
 from __future__ import annotations
 
+import time
 from collections import defaultdict
+from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from scheduler.api import volcano as api
 from scheduler.api.kinds import manifest_of
+from scheduler.api.times import parse_time
+from scheduler.config.volcano.types import DEFAULT_SCHEDULER_NAME
 from scheduler.volcano.kinds import POD_GROUPS
 from scheduler.volcano.model.result import JobResult, SessionResult, changed_keys
 from scheduler.volcano.model.task import TaskStatus
+from scheduler.volcano.ownership import Owner, owner_of
 from scheduler.volcano.status.lanes import Lanes
 from scheduler.volcano.status.patching import changed_fields, patch_status, timestamp
 
@@ -24,6 +29,10 @@ if TYPE_CHECKING:
 
 _GANG_WAITS: Final = "tasks in gang unschedulable"
 
+_OPPOSITE: Final = {api.SCHEDULED: api.UNSCHEDULABLE, api.UNSCHEDULABLE: api.SCHEDULED}
+_LAST_TIME: Final = parse_time("9999-12-31T23:59:59Z")
+"""No time can be written after this one."""
+
 _Event = tuple[str, str, str]
 """Type, reason and message."""
 
@@ -36,14 +45,20 @@ class _Status(NamedTuple):
     condition: api.PodGroupCondition | None
 
     def changes(self, session: str, status: Manifest) -> Manifest:
-        """Return the merge patch for a stored status. As in Volcano, conditions of other types stay."""
+        """Return the merge patch for a stored status.
+
+        As in Volcano, conditions of other types stay true. Its Job controller believes the newest, so the current one
+        is dated after its opposite, even within one second or if clocks differ.
+        """
         wanted = self._asdict()
         if (condition := wanted.pop("condition")) is not None:
             by_type = {item.get("type"): item for item in status.get("conditions") or ()}
             old = by_type.get(condition.type, {})
             new = {name: getattr(condition, name) for name in ("type", "status", "reason", "message")}
-            if changed_fields(old, new):
-                new |= {"transitionID": session, "lastTransitionTime": timestamp()}
+            opposite = _transition_time(by_type.get(_OPPOSITE.get(condition.type)))
+            opposite = opposite if opposite < _LAST_TIME else 0
+            if changed_fields(old, new) or (opposite and opposite >= _transition_time(old)):
+                new |= {"transitionID": session, "lastTransitionTime": timestamp(max(time.time(), opposite + 1))}
                 by_type[condition.type] = {name: value for name, value in (old | new).items() if value != ""}
                 wanted["conditions"] = list(by_type.values())
         return changed_fields(status, wanted)
@@ -58,8 +73,9 @@ class _Reported(NamedTuple):
 class GroupStatuses:
     """Writes what changed for the groups in a session's result, which never has those of other schedulers."""
 
-    def __init__(self, handle: Handle, events: Events) -> None:
+    def __init__(self, handle: Handle, events: Events, name: str = DEFAULT_SCHEDULER_NAME) -> None:
         self._handle = handle
+        self._name = name
         self._events = events
         self._work = Lanes(handle.spawn)
         self._reported: dict[str, _Reported] = {}
@@ -86,6 +102,8 @@ class GroupStatuses:
         stored, last = self._stored(job.group.metadata), self._reported.get(job.key)
         if stored is None or (last and last.job is job and last.stored is stored):
             return
+        if job.phase == api.PENDING and self._is_unclaimed(job):
+            return  # After a restart, a phase would look like the work of another Volcano.
         count = job.counts.get
         counts = count(TaskStatus.RUNNING, 0), count(TaskStatus.SUCCEEDED, 0), count(TaskStatus.FAILED, 0)
         status = _Status(job.phase, *counts, None if job.deferred and not job.ready else job.condition)
@@ -96,6 +114,10 @@ class GroupStatuses:
             urgent = last is None or last.status.phase != status.phase  # controllers wait for phases
             write = partial(self._write, stored, status, session)
             self._work.put(stored.metadata.namespace, _work_key(job.key), write, urgent=urgent)
+
+    def _is_unclaimed(self, job: JobResult) -> bool:
+        store = self._handle.state.objects
+        return not any(job.counts.values()) and owner_of(store, self._name, job.group) is Owner.UNKNOWN
 
     async def _write(self, stored: CustomObject, status: _Status, session: str) -> None:
         latest, changes = manifest_of(self._stored(stored.metadata) or stored), partial(status.changes, session)
@@ -147,6 +169,13 @@ class GroupStatuses:
     def _record(self, group: api.PodGroup, event: _Event) -> None:
         meta = group.metadata
         self._events.record(POD_GROUPS.reference(meta.namespace, meta.name, meta.uid), *event)
+
+
+def _transition_time(condition: Manifest | None) -> int:
+    """Return the Unix second of a stored condition, or 0 if it has none."""
+    with suppress(ValueError):
+        return max(0, int(parse_time(str((condition or {}).get("lastTransitionTime")))))
+    return 0
 
 
 def _work_key(job: str) -> str:

@@ -61,6 +61,7 @@ async def create_if_missing(writer: ObjectWriter, kind: Kind[Any], manifest: Man
             raise
 
 
-def timestamp() -> str:
-    """Return the current time as a condition's lastTransitionTime."""
-    return datetime.now(tz=UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+def timestamp(seconds: float | None = None) -> str:
+    """Return a Unix time, by default the current one, as a condition's lastTransitionTime."""
+    moment = datetime.now(tz=UTC) if seconds is None else datetime.fromtimestamp(seconds, tz=UTC)
+    return moment.strftime("%Y-%m-%dT%H:%M:%SZ")

@@ -1,5 +1,7 @@
 """PodGroup statuses and events."""
 
+import pytest
+
 from scheduler.api import volcano as api
 from scheduler.api.kinds import manifest_of
 from scheduler.client.errors import NotLeadingError
@@ -28,6 +30,31 @@ async def test_status_is_written_once_and_keeps_unknown_fields():
     assert (group["spec"], kept) == ({"future": 1}, other)
     assert group["status"] == {"future": 2, "phase": "Inqueue", "running": 2}
     assert (added["transitionID"], added["message"]) == ("a", "full")
+    assert cluster.requests == ["PATCH"]
+
+
+@pytest.mark.parametrize("first", [None, "2020-01-01T00:00:00Z", "2999-01-01T00:00:00Z"])
+async def test_the_current_condition_is_the_newest_after_one_write(first):
+    cluster, ready = StatusCluster(), api.PodGroupCondition(type="Scheduled", status="True")
+    cluster.put(
+        POD_GROUPS, "g", status={"conditions": [{"type": "Scheduled", "status": "True", "lastTransitionTime": first}]}
+    )
+    for writes, condition in enumerate((BLOCKED, ready, BLOCKED, ready), 1):
+        for _ in range(3):
+            await cluster.publish(jobs=cluster.job("Running", condition=condition))
+            cluster.deliver(POD_GROUPS, "g")
+        times = {each["type"]: each["lastTransitionTime"] for each in cluster.status(POD_GROUPS, "g")["conditions"]}
+        assert times.pop(condition.type) > max(time or "" for time in times.values())
+        assert len(cluster.requests) == writes
+
+
+@pytest.mark.parametrize("time", ["9999-12-31T23:59:59Z", "0000-01-01T00:00:00Z"])
+async def test_an_extreme_time_causes_no_write_loop(time):
+    cluster = StatusCluster()
+    cluster.put(POD_GROUPS, "g", status={"conditions": [{"type": "Scheduled", "lastTransitionTime": time}]})
+    for _ in range(3):
+        await cluster.publish(jobs=cluster.job(condition=BLOCKED))
+        cluster.deliver(POD_GROUPS, "g")
     assert cluster.requests == ["PATCH"]
 
 
