@@ -158,7 +158,7 @@ class _Walker:
             with _at(f"gangs[{index}]"):
                 self._test(scope, gang.when)
                 self._read(scope, gang.min_member)
-                self._render(scope, [gang.name, gang.spec | {"minResources": None}])
+                self._render(scope, [gang.name, gang.annotations, gang.spec | {"minResources": None}])
                 self._render(scope, gang.spec.get("minResources"), (*_TEMPLATE, "spec", "overhead"))  # the same type
             self._patches(gang.patches, scope, f"gangs[{index}]")
 

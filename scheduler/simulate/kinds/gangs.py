@@ -51,10 +51,11 @@ def form_gangs(
             for member in members:
                 template = patched(with_patches(member.template, rule.patches, member.scope), _membership(rule, name))
                 member.workload = with_template(member, document, template)
-            spec = _group_spec(rule, members)
-            groups.append(
-                {"apiVersion": _API_VERSIONS[rule.api], "kind": "PodGroup", "metadata": {"name": name}, "spec": spec}
-            )
+            scope = {**members[0].scope, "pod": members[0].template}
+            annotations = render(rule.annotations, scope, "annotations")
+            metadata = {"name": name, **({"annotations": annotations} if annotations else {})}
+            header = {"apiVersion": _API_VERSIONS[rule.api], "kind": "PodGroup", "metadata": metadata}
+            groups.append(header | {"spec": _group_spec(rule, members, scope)})
     return groups
 
 
@@ -74,8 +75,7 @@ def _membership(rule: GangRule, name: str) -> dict[str, Any]:
     return {"spec": {"schedulingGroup": {"podGroupName": name}}}
 
 
-def _group_spec(rule: GangRule, members: Sequence[RoleInstance]) -> Any:
-    scope = {**members[0].scope, "pod": members[0].template}
+def _group_spec(rule: GangRule, members: Sequence[RoleInstance], scope: dict[str, Any]) -> Any:
     counts = [count(each.rule.min_available, each.scope, each.workload.replicas) for each in members]
     minimum, spec = count(rule.min_member, scope, sum(counts)), render(rule.spec, scope)
     if rule.api == "Kubernetes":

@@ -106,6 +106,7 @@ class GangRule(_Section, frozen=True, kw_only=True):
     min_member: Expression = None
     spec: dict[str, Any] = {}
     patches: tuple[Patch, ...] = ()
+    annotations: dict[str, Text] = {}
 
 
 class ObjectRule(Repeated, frozen=True, kw_only=True):

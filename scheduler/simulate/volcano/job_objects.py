@@ -9,8 +9,9 @@ from msgspec.structs import replace
 
 from scheduler.api.decode import DecodeError, decode_as
 from scheduler.api.defaults import apply_defaults
+from scheduler.api.hypernodes import HARD
 from scheduler.api.objects import ObjectMeta, OwnerReference, PersistentVolumeClaim, Pod
-from scheduler.api.volcano import GROUP_NAME, PREEMPTABLE, TASK_SPEC, PodGroup, PodGroupSpec
+from scheduler.api.volcano import COOLDOWN_TIME, GROUP_NAME, PREEMPTABLE, TASK_SPEC, PodGroup, PodGroupSpec
 from scheduler.simulate.snapshot.trimming import Trimmer
 from scheduler.volcano.kinds import JOBS
 from scheduler.volcano.status.manifests import min_resources
@@ -18,9 +19,11 @@ from scheduler.volcano.status.manifests import min_resources
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
 
+    from scheduler.api.hypernodes import NetworkTopology
     from scheduler.simulate.volcano.job_spec import Job, TaskSpec
 
 _TRIMMER = Trimmer()
+_PARTITION = "volcano.sh/partition-id"
 
 
 def job_group(job: Job, name: str, priorities: Mapping[str, int]) -> PodGroup:
@@ -34,10 +37,28 @@ def job_group(job: Job, name: str, priorities: Mapping[str, int]) -> PodGroup:
             queue=spec.queue,
             priority_class_name=spec.priority_class_name,
             min_resources=min_resources(_minimum_pods(job, priorities)),
-            network_topology=spec.network_topology,
-            sub_group_policy=tuple({"name": task.name} for task in spec.tasks if task.partition_policy is not None),
+            network_topology=_topology(spec.network_topology),
+            sub_group_policy=tuple(_sub_group_policies(job)),
         ),
     )
+
+
+def _sub_group_policies(job: Job) -> Iterator[dict[str, Any]]:
+    for task in job.spec.tasks:
+        if (policy := task.partition_policy) is not None:
+            topology = _topology(policy.network_topology)
+            yield {
+                "name": task.name,
+                "subGroupSize": policy.partition_size,
+                "minSubGroups": policy.min_partitions,
+                "labelSelector": {"matchLabels": {TASK_SPEC: task.name}},
+                "matchLabelKeys": [_PARTITION],
+                **({"networkTopology": topology} if topology else {}),
+            }
+
+
+def _topology(topology: NetworkTopology | None) -> dict[str, Any] | None:
+    return None if topology is None else _TRIMMER.value(topology) | {"mode": topology.mode or HARD}
 
 
 def _minimum_pods(job: Job, priorities: Mapping[str, int]) -> Iterator[tuple[Pod, int]]:
@@ -67,10 +88,13 @@ def task_pods(job: Job, task: TaskSpec, group: str) -> Iterator[Pod]:
             "volcano.sh/job-name": meta.name,
             "volcano.sh/queue-name": job.spec.queue,
         }
+        labels = template.labels | common | _inherited(meta.labels) | {"volcano.sh/job-namespace": meta.namespace}
+        if task.partition_policy is not None:
+            labels[_PARTITION] = str(index // task.partition_policy.partition_size)
         metadata = ObjectMeta(
             name=f"{meta.name}-{task.name}-{index}",
             namespace=meta.namespace,
-            labels=template.labels | common | _inherited(meta.labels) | {"volcano.sh/job-namespace": meta.namespace},
+            labels=labels,
             annotations=template.annotations | common | _inherited(meta.annotations) | {GROUP_NAME: group},
             owner_references=(_owner(job),),
         )
@@ -107,7 +131,7 @@ def _with_defaults(kind: str, metadata: dict[str, str], spec: dict[str, Any]) ->
 
 
 def _inherited(values: dict[str, str]) -> dict[str, str]:
-    return {PREEMPTABLE: values[PREEMPTABLE]} if PREEMPTABLE in values else {}
+    return {key: values[key] for key in (PREEMPTABLE, COOLDOWN_TIME) if key in values}
 
 
 def _owner(job: Job) -> OwnerReference:

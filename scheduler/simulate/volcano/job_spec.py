@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from graphlib import CycleError, TopologicalSorter
-from typing import Annotated, Any, Final, TypeAlias
+from typing import Annotated, Final, TypeAlias
 
 import msgspec
 from msgspec import field
 from msgspec.structs import replace
 
 from scheduler.api.decode import DecodeError, decode_as
+from scheduler.api.hypernodes import NetworkTopology  # noqa: TC001 - msgspec resolves annotations at run time
 from scheduler.api.kinds import manifest_of
 from scheduler.api.meta import Model, ObjectMeta
 from scheduler.api.objects import PersistentVolumeClaimSpec, Pod
@@ -34,6 +35,15 @@ class Policy(Model, frozen=True, kw_only=True):
     events: tuple[str, ...] = ()
 
 
+class PartitionPolicy(Model, frozen=True, kw_only=True):
+    """Divides a task's replicas, in the order of their indexes, into sub-groups of one size."""
+
+    total_partitions: _Count = 0
+    partition_size: _Count = 0
+    min_partitions: _Count = 0
+    network_topology: NetworkTopology | None = None
+
+
 class TaskSpec(Model, frozen=True, kw_only=True):
     """The replicas of one pod template."""
 
@@ -42,13 +52,16 @@ class TaskSpec(Model, frozen=True, kw_only=True):
     min_available: _Count | None = None
     template: Pod = field(default_factory=Pod)
     depends_on: DependsOn = field(default_factory=DependsOn)
-    partition_policy: dict[str, Any] | None = None
+    partition_policy: PartitionPolicy | None = None
     policies: tuple[Policy, ...] = ()
 
     @property
     def minimum(self) -> int:
         """The number of replicas that the task needs."""
-        return self.replicas if self.min_available is None else self.min_available
+        if self.min_available is not None:
+            return self.min_available
+        policy = self.partition_policy
+        return policy.min_partitions * policy.partition_size if policy and policy.min_partitions else self.replicas
 
 
 class JobVolume(Model, frozen=True, kw_only=True):
@@ -67,7 +80,7 @@ class JobSpec(Model, frozen=True, kw_only=True):
     priority_class_name: str = ""
     tasks: tuple[TaskSpec, ...] = ()
     volumes: tuple[JobVolume, ...] = ()
-    network_topology: dict[str, Any] | None = None
+    network_topology: NetworkTopology | None = None
     policies: tuple[Policy, ...] = ()
 
     def eviction_action(self, task: TaskSpec) -> str:
@@ -109,6 +122,7 @@ def read_job(stored: Model) -> Job:
         min_available=job.spec.min_available or sum(task.minimum for task in tasks),
     )
     _validate_tasks(tasks)
+    validate_topology(spec.network_topology, "spec.networkTopology")
     if spec.min_available > sum(task.replicas for task in tasks):
         raise DecodeError("greater than the total replicas of the tasks", "spec.minAvailable")
     for index, volume in enumerate(spec.volumes):
@@ -125,6 +139,7 @@ def _validate_tasks(tasks: tuple[TaskSpec, ...]) -> None:
         path = f"spec.tasks[{index}]"
         if task.name in names[:index]:
             raise DecodeError(f"duplicate task name {task.name}", f"{path}.name")
+        _validate_partitions(task, path)
         if task.minimum > task.replicas:
             raise DecodeError("greater than replicas", f"{path}.minAvailable")
         if not task.template.spec.containers:
@@ -135,3 +150,28 @@ def _validate_tasks(tasks: tuple[TaskSpec, ...]) -> None:
         TopologicalSorter({task.name: task.depends_on.name for task in tasks}).prepare()
     except CycleError as exc:
         raise DecodeError(f"dependsOn has a cycle: {', '.join(exc.args[1])}", "spec.tasks") from exc
+
+
+def _validate_partitions(task: TaskSpec, path: str) -> None:
+    if (policy := task.partition_policy) is None:
+        return
+    for name, count in (("totalPartitions", policy.total_partitions), ("partitionSize", policy.partition_size)):
+        if not count:
+            raise DecodeError("must be at least 1", f"{path}.partitionPolicy.{name}")
+    if task.replicas != (total := policy.total_partitions * policy.partition_size):
+        raise DecodeError(f"must be totalPartitions times partitionSize, which is {total}", f"{path}.replicas")
+    if policy.min_partitions > policy.total_partitions:
+        raise DecodeError("greater than totalPartitions", f"{path}.partitionPolicy.minPartitions")
+    if policy.min_partitions and task.minimum != (needed := policy.min_partitions * policy.partition_size):
+        raise DecodeError(f"must be minPartitions times partitionSize, which is {needed}", f"{path}.minAvailable")
+    validate_topology(policy.network_topology, f"{path}.partitionPolicy.networkTopology")
+
+
+def validate_topology(topology: NetworkTopology | None, path: str) -> None:
+    """Raise DecodeError for a networkTopology that Volcano's CRDs or webhooks reject."""
+    if topology is None or topology.highest_tier_allowed is None:
+        return
+    if topology.highest_tier_allowed < 0:
+        raise DecodeError("must not be negative", f"{path}.highestTierAllowed")
+    if topology.highest_tier_name:
+        raise DecodeError("set either highestTierAllowed or highestTierName", path)

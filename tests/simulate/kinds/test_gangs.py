@@ -95,3 +95,44 @@ def test_a_gang_that_no_profile_reads_is_reported() -> None:
     assert [str(each) for each in read([torch(queue="ml")], kinds=[]).findings] == [
         "PyTorchJob default/x: its PodGroup (scheduling.volcano.sh/v1beta1) is not simulated; add --volcano-conf"
     ]
+
+
+MODE, TIER = "volcano.sh/network-topology-mode", "volcano.sh/network-topology-highest-tier-allowed"
+
+
+@pytest.mark.parametrize("kind", ["RayCluster", "RayJob"])
+@pytest.mark.parametrize(
+    ("labels", "topology"),
+    [
+        ({MODE: "hard", TIER: "2"}, {"mode": "hard", "highestTierAllowed": 2}),
+        ({MODE: "soft"}, {"mode": "soft"}),
+        ({"volcano.sh/queue-name": "ml", TIER: "2"}, None),
+    ],
+)
+def test_ray_labels_set_the_network_topology(kind: str, labels: dict[str, str], topology: object) -> None:
+    document = sample(kind)
+    document["metadata"]["labels"] = labels
+    world = world_of([document])
+    assert groups(world)["ray-x-pg"]["spec"].get("networkTopology") == topology
+    assert {pod.metadata.annotations[GROUP] for pod in world.pods.values()} == {"ray-x-pg"}
+    assert any("ignores its highest allowed tier" in each.message for each in world.findings) == (topology is None)
+
+
+@pytest.mark.parametrize(
+    ("kind", "role"), [("RayCluster", "headgroup"), ("RayJob", "headgroup"), ("PyTorchJob", "master")]
+)
+def test_a_group_inherits_the_annotations_that_name_its_roles(kind: str, role: str) -> None:
+    document = torch(queue="ml") if kind == "PyTorchJob" else sample(kind)
+    inherited = {"volcano.sh/task-topology-affinity": role}
+    document["metadata"] |= {"labels": {"volcano.sh/queue-name": "ml"}, "annotations": inherited | {"other": "x"}}
+    world = world_of([document])
+    assert [group["metadata"]["annotations"] for group in groups(world).values()] == [inherited]
+    assert [pod.metadata.annotations["volcano.sh/task-spec"] for pod in world.pods.values()].count(role) == 1
+
+
+@pytest.mark.parametrize("limit", [{"highestTierAllowed": 1}, {"highestTierName": "rack"}])
+def test_a_train_job_needs_a_numeric_tier(limit: dict[str, Any]) -> None:
+    runtime = sample("ClusterTrainingRuntime", podGroupPolicy={"volcano": {"networkTopology": limit}})
+    world = world_of([runtime, sample("TrainJob")])
+    assert groups(world)["x"]["spec"]["networkTopology"] == limit
+    assert any(each.hides_pods for each in world.findings) == ("highestTierName" in limit)

@@ -72,13 +72,6 @@ def test_a_finished_job_gets_no_pods() -> None:
     assert simulated(job(task()) | {"status": {"state": {"phase": "Completed"}}}) == {}
 
 
-@pytest.mark.parametrize("unsupported", [job(task(), networkTopology={}), job(task(partitionPolicy={}))])
-def test_unsupported_features_hold_the_job(unsupported: Json) -> None:
-    decision = simulated(unsupported)["default/j-t-0"]
-    assert decision.node is None
-    assert "does not support" in decision.message
-
-
 def core(kind: str, **spec: object) -> Json:
     return {"apiVersion": "v1", "kind": kind, "metadata": {"name": "x"}, "spec": spec}
 

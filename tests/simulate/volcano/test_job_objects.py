@@ -44,3 +44,35 @@ def test_pods_mount_the_jobs_claims() -> None:
         "j-pvc-1",
     ]
     assert [claim.metadata.name for claim in job_claims(read)] == ["j-pvc-1"]
+
+
+def test_partitions_become_sub_groups() -> None:
+    policy = {
+        "totalPartitions": 3,
+        "partitionSize": 2,
+        "minPartitions": 2,
+        "networkTopology": {"highestTierName": "rack"},
+    }
+    given = job(task("w", 6, partitionPolicy=policy), task("lead"), networkTopology={"highestTierAllowed": 0})
+    read = read_job(JOBS.stored(given))
+    spec = job_group(read, "g", {}).spec
+    assert (spec.min_member, spec.min_task_member) == (5, {"w": 4, "lead": 1})
+    assert spec.network_topology == {"mode": "hard", "highestTierAllowed": 0}
+    assert spec.sub_group_policy == (
+        {
+            "name": "w",
+            "subGroupSize": 2,
+            "minSubGroups": 2,
+            "labelSelector": {"matchLabels": {TASK_SPEC: "w"}},
+            "matchLabelKeys": ["volcano.sh/partition-id"],
+            "networkTopology": {"mode": "hard", "highestTierName": "rack"},
+        },
+    )
+    pods = [pod for each in read.spec.tasks for pod in task_pods(read, each, "g")]
+    assert [pod.metadata.labels.get("volcano.sh/partition-id") for pod in pods] == [*"001122", None]
+
+
+def test_pods_inherit_the_cooldown_time() -> None:
+    cooldown = {"volcano.sh/cooldown-time": "10m"}
+    read = read_job(JOBS.stored(with_meta(job(task()), labels=cooldown)))
+    assert next(task_pods(read, read.spec.tasks[0], "g")).metadata.labels.items() >= cooldown.items()

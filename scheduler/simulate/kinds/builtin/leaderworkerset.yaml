@@ -111,6 +111,12 @@ spec:
   - api: Volcano
     when: pod.spec.schedulerName == 'volcano'
     name: ${metadata.name}-${groupIndex}
+    annotations:
+      volcano.sh/task-topology-affinity: ${metadata.annotations['volcano.sh/task-topology-affinity']}
+      volcano.sh/task-topology-anti-affinity: ${metadata.annotations['volcano.sh/task-topology-anti-affinity']}
+      volcano.sh/task-topology-task-order: ${metadata.annotations['volcano.sh/task-topology-task-order']}
+      volcano.sh/sla-waiting-time: ${metadata.annotations['volcano.sh/sla-waiting-time']}
+      volcano.sh/preemptable: ${metadata.annotations['volcano.sh/preemptable']}
     spec:
       # minResources covers the whole group in both cases.
       minMember: ${1 if spec.startupPolicy == 'LeaderReady' else size}

@@ -46,12 +46,21 @@ spec:
   - api: Volcano
     when: pod.spec.schedulerName == 'volcano' or (policy.queue and not pod.spec.schedulerName)
     minMember: policy.minAvailable
+    annotations:
+      volcano.sh/task-topology-affinity: ${metadata.annotations['volcano.sh/task-topology-affinity']}
+      volcano.sh/task-topology-anti-affinity: ${metadata.annotations['volcano.sh/task-topology-anti-affinity']}
+      volcano.sh/task-topology-task-order: ${metadata.annotations['volcano.sh/task-topology-task-order']}
+      volcano.sh/sla-waiting-time: ${metadata.annotations['volcano.sh/sla-waiting-time']}
+      volcano.sh/preemptable: ${metadata.annotations['volcano.sh/preemptable']}
     spec:
       queue: ${policy.queue}
       priorityClassName: ${policy.priorityClass}
       minResources: ${policy.minResources}
     patches:
-    - spec: {schedulerName: volcano}
+    - metadata:
+        annotations:
+          volcano.sh/task-spec: ${role}
+      spec: {schedulerName: volcano}
   - api: Coscheduling
     when: policy != null or pod.spec.schedulerName == 'scheduler-plugins-scheduler'
     minMember: policy.minAvailable

@@ -13,6 +13,8 @@ spec:
     - ray-operator/controllers/ray/batchscheduler/
   leavesOut: [autoscaling, the restart of all hosts of a replica after one eviction]
   let:
+    topologyMode: metadata.labels['volcano.sh/network-topology-mode']
+    tier: metadata.labels['volcano.sh/network-topology-highest-tier-allowed']
     otherScheduler: >-
       'YuniKorn' if metadata.labels['yunikorn.apache.org/app-id'] or metadata.labels['yunikorn.apache.org/queue']
       else 'KAI Scheduler' if metadata.labels['kai.scheduler/queue'] else null
@@ -98,20 +100,34 @@ spec:
           <<: *common
     - *metrics-port
   gangs:
-  - api: Volcano
-    when: >-
-      metadata.labels['volcano.sh/queue-name'] or metadata.labels['ray.io/scheduler-name'] == 'volcano'
-      or pod.spec.schedulerName == 'volcano'
+  - &volcano
+    api: Volcano
+    when: topologyMode != null
     name: ray-${metadata.name}-pg
+    annotations:
+      volcano.sh/task-topology-affinity: ${metadata.annotations['volcano.sh/task-topology-affinity']}
+      volcano.sh/task-topology-anti-affinity: ${metadata.annotations['volcano.sh/task-topology-anti-affinity']}
+      volcano.sh/task-topology-task-order: ${metadata.annotations['volcano.sh/task-topology-task-order']}
+      volcano.sh/sla-waiting-time: ${metadata.annotations['volcano.sh/sla-waiting-time']}
+      volcano.sh/preemptable: ${metadata.annotations['volcano.sh/preemptable']}
     spec:
-      queue: ${metadata.labels['volcano.sh/queue-name']}
-      priorityClassName: ${metadata.labels['ray.io/priority-class-name']}
+      networkTopology: {mode: "${topologyMode or 'hard'}", highestTierAllowed: "${int(tier)}"}
+      <<: &queue
+        queue: ${metadata.labels['volcano.sh/queue-name']}
+        priorityClassName: ${metadata.labels['ray.io/priority-class-name']}
     patches:
     - metadata:
         labels:
           volcano.sh/queue-name: ${metadata.labels['volcano.sh/queue-name']}
           ray.io/priority-class-name: ${metadata.labels['ray.io/priority-class-name']}
+        annotations:
+          volcano.sh/task-spec: ${item.groupName or 'headgroup'}
       spec: {schedulerName: volcano}
+  - <<: *volcano
+    when: >-
+      metadata.labels['volcano.sh/queue-name'] or metadata.labels['ray.io/scheduler-name'] == 'volcano'
+      or pod.spec.schedulerName == 'volcano'
+    spec: *queue
   - api: Coscheduling
     when: metadata.labels['ray.io/gang-scheduling-enabled'] != null and not otherScheduler
     patches:
@@ -120,6 +136,9 @@ spec:
   scale:
   - {each: spec.workerGroupSpecs, name: "${item.groupName}", field: item.replicas}
   findings:
+  - when: tier != null and topologyMode == null
+    type: Note
+    message: KubeRay ignores its highest allowed tier without the label volcano.sh/network-topology-mode
   - when: otherScheduler
     message: the gang that ${otherScheduler} forms is not simulated
   - when: spec.enableInTreeAutoscaling

@@ -28,12 +28,15 @@ spec:
           ray.io/originated-from-crd: RayJob
           app.kubernetes.io/created-by: kuberay-operator
     - &gang
-      when: metadata.labels['volcano.sh/queue-name'] and not spec.clusterSelector
+      when: >-
+        (metadata.labels['volcano.sh/queue-name'] or metadata.labels['volcano.sh/network-topology-mode'] != null)
+        and not spec.clusterSelector
       metadata:
         labels:
           volcano.sh/queue-name: ${metadata.labels['volcano.sh/queue-name']}
         annotations:
           scheduling.k8s.io/group-name: ray-${metadata.name}-pg
+          volcano.sh/task-spec: submittergroup
       spec: {schedulerName: volcano}
   - name: submitter
     when: not done and default(spec.submissionMode, 'K8sJobMode') == 'K8sJobMode' and not spec.submitterPodTemplate
@@ -59,6 +62,11 @@ spec:
       annotations:
         ray.io/job-submission-mode: ${spec.submissionMode}
         ray.io/disable-provisioned-head-restart: ${spec.submissionMode == 'SidecarMode'}
+        volcano.sh/task-topology-affinity: ${metadata.annotations['volcano.sh/task-topology-affinity']}
+        volcano.sh/task-topology-anti-affinity: ${metadata.annotations['volcano.sh/task-topology-anti-affinity']}
+        volcano.sh/task-topology-task-order: ${metadata.annotations['volcano.sh/task-topology-task-order']}
+        volcano.sh/sla-waiting-time: ${metadata.annotations['volcano.sh/sla-waiting-time']}
+        volcano.sh/preemptable: ${metadata.annotations['volcano.sh/preemptable']}
     spec: ${spec.rayClusterSpec}
   scale:
   - {each: spec.rayClusterSpec.workerGroupSpecs, name: "${item.groupName}", field: item.replicas}

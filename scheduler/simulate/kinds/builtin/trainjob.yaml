@@ -22,6 +22,7 @@ spec:
     annotations: collect(spec.runtimePatches, 'trainingRuntimeSpec', 'template', 'metadata', 'annotations')
     queues: collect(annotations, 'scheduling.volcano.sh/queue-name')
     topologies: collect(annotations, 'alpha.jobset.sigs.k8s.io/exclusive-topology')
+    network: runtime.spec.podGroupPolicy.volcano.networkTopology
     mpi: runtime.spec.mlPolicy.mpi
     nodes: default(spec.trainer.numNodes, runtime.spec.mlPolicy.numNodes, 1)
   suspended: spec.suspend
@@ -115,7 +116,7 @@ spec:
     spec:
       queue: ${queues[len(queues) - 1] or jobSet.metadata.annotations['scheduling.volcano.sh/queue-name']}
       priorityClassName: ${pod.spec.priorityClassName}
-      networkTopology: ${runtime.spec.podGroupPolicy.volcano.networkTopology}
+      networkTopology: ${network}
   - api: Coscheduling
     when: runtime.spec.podGroupPolicy.coscheduling != null
     spec:
@@ -123,6 +124,9 @@ spec:
   scale:
   - field: spec.trainer.numNodes
   findings:
+  - when: network != null and network.highestTierAllowed == null
+    type: HidesPods
+    message: the operator fails on a networkTopology without highestTierAllowed, and creates no pods; they are simulated anyway
   - when: spec.podTemplateOverrides or spec.podSpecOverrides
     type: HidesPods
     message: its podTemplateOverrides or podSpecOverrides are not applied to its pods
