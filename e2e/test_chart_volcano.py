@@ -20,6 +20,16 @@ if TYPE_CHECKING:
 
 ENABLED = "--set=volcano.enabled=true"
 API_VERSION = "scheduling.volcano.sh/v1beta1"
+TOPOLOGY = f"{DEFAULT_CONF}      - name: network-topology-aware\n"
+
+
+def written(folder: Path, conf: str) -> Path:
+    (folder / "given.conf").write_text(conf)
+    return folder / "given.conf"
+
+
+def config_map(**data: str) -> str:
+    return yaml.safe_dump({"apiVersion": "v1", "kind": "ConfigMap", "data": data})
 
 
 def test_nothing_of_volcano_is_rendered_by_default(helm: Helm) -> None:
@@ -40,6 +50,26 @@ def test_role_adds_exactly_the_declared_rules(helm: Helm, operator: str, capsys:
     before, after = (allowed(one(items, "ClusterRole", "kube-system:berth")) for items in (helm.render(), objects))
     assert after == before | declared
     assert (("", "pods", "patch") in after) == (operator == "auto")
+
+
+@pytest.mark.parametrize(
+    ("conf", "granted"),
+    [
+        (TOPOLOGY, True),
+        (TOPOLOGY.replace("- name: network", "# - name: network"), False),
+        (config_map(**{"volcano-scheduler.conf": TOPOLOGY, "z.conf": DEFAULT_CONF}), True),
+        (config_map(**{"volcano-scheduler.conf": DEFAULT_CONF, "z.conf": TOPOLOGY}), False),
+        (config_map(**{"a": "", "mine.conf": TOPOLOGY, "z": ""}), True),
+        (config_map(only=TOPOLOGY), True),
+        ("actions: allocate\ntiers: [{}, {plugins: null}]", False),
+    ],
+    ids=range(7),
+)
+def test_only_a_listed_plugin_gets_its_permissions(helm: Helm, tmp_path: Path, conf: str, granted: bool) -> None:
+    objects = helm.render(ENABLED, f"--set-file=volcano.conf={written(tmp_path, conf)}")
+    assert (
+        ("topology.volcano.sh", "hypernodes", "watch") in allowed(one(objects, "ClusterRole", "kube-system:berth"))
+    ) == granted
 
 
 def test_conf_is_passed_verbatim_and_restarts_no_pod(helm: Helm, tmp_path: Path) -> None:
@@ -75,8 +105,8 @@ def test_invalid_values_are_rejected(helm: Helm, value: str, reason: str) -> Non
 
 
 @pytest.mark.usefixtures("control_plane")  # builds the programs; the CRDs need a cluster of their own
-def test_helm_creates_only_missing_crds_and_never_deletes_objects(helm: Helm) -> None:
-    group_crd, queue_crd = yaml.safe_load_all((CHART / "volcano" / "crds.yaml").read_text())
+def test_helm_creates_only_missing_crds_and_never_deletes_objects(helm: Helm, tmp_path: Path) -> None:
+    group_crd, queue_crd, hyper_node_crd = yaml.safe_load_all((CHART / "volcano" / "crds.yaml").read_text())
     queue_crd["spec"]["names"]["shortNames"] = ["theirs"]
     spec = {"minMember": 2, "minResources": {"cpu": 1, "memory": "1.5Gi"}, "networkTopology": {"mode": "hard"}}
     group = {"apiVersion": API_VERSION, "kind": "PodGroup", "metadata": {"name": "g"}, "spec": spec}
@@ -95,9 +125,12 @@ def test_helm_creates_only_missing_crds_and_never_deletes_objects(helm: Helm) ->
         with pytest.raises(ApiError, match="minResources"):
             api.request("POST", groups, {**group, "spec": {"minResources": {"cpu": "lots"}}})
 
-        helm("upgrade", *release)
+        with pytest.raises(ApiError, match="not found"):
+            api.get(api.path(hyper_node_crd))
+        helm("upgrade", *release, f"--set-file=volcano.conf={written(tmp_path, TOPOLOGY)}")
         helm("rollback", "berth", "2", *target)
         helm("uninstall", "berth", *target)
-        assert "deletionTimestamp" not in api.get(api.path(group_crd))["metadata"]
+        for crd in (group_crd, hyper_node_crd):
+            assert "deletionTimestamp" not in api.get(api.path(crd))["metadata"]
         assert [item["metadata"]["name"] for item in api.list(groups)] == ["g"]
         assert api.get(api.path(queue_crd))["spec"] == installed["spec"]

@@ -52,7 +52,7 @@ volcano:
   conf: ""
   # -- Create PodGroups for bare Pods and maintain queue status: true, false, or auto (unless Volcano is installed). Unless false, the schedulers may patch all Pods.
   operator: auto
-  # -- Create the PodGroup and Queue CRDs if the cluster lacks them. Helm never changes or deletes them afterwards.
+  # -- Create the PodGroup and Queue CRDs if the cluster lacks them, and the HyperNode CRD if the conf lists network-topology-aware. Helm never changes or deletes them afterwards.
   installCRDs: true
 schedulerPlugins:
   # -- Plugins of scheduler-plugins that only a SchedulerProfile enables. They get their permissions and CRDs, like those in profiles.

@@ -8,7 +8,7 @@ import time
 from functools import partial
 from typing import TYPE_CHECKING, cast
 
-from scheduler.assembly.declarations import STANDARD, polls_of
+from scheduler.assembly.declarations import STANDARD, active_profiles, polls_of
 from scheduler.assembly.profiles import build_profiles
 from scheduler.assembly.watches import Watches
 from scheduler.cache.state import ClusterState
@@ -169,7 +169,7 @@ def start_polls(scheduler: Scheduler, session: Session, supervisor: Supervisor) 
         session,
         supervisor,
         scheduler.metrics,
-        active=lambda: polls_of(scheduler.profiles.values()),
+        active=lambda: polls_of(active_profiles(scheduler)),
         between_attempts=scheduler.lock.call,
     )
     return polls

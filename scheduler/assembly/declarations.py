@@ -7,12 +7,14 @@ from itertools import chain
 from typing import TYPE_CHECKING, Any, Final
 
 from scheduler.api.kinds import Kind, Permission, built_in
+from scheduler.api.type_names import VOLCANO_GANGS
 from scheduler.client.polling import Poll
 from scheduler.framework.interface import FilterPlugin, ScorePlugin
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
+    from scheduler.cycle.scheduler import Scheduler
     from scheduler.framework.interface import Plugin
     from scheduler.framework.runtime.profile import Profile
 
@@ -51,6 +53,17 @@ def watches_of(plugin: Plugin) -> Sequence[Kind[Any]]:
 
 def _declared(plugin: Plugin) -> Sequence[Kind[Any]]:
     return STANDARD if plugin.out_of_tree and not plugin.watches else plugin.watches
+
+
+def active_profiles(scheduler: Scheduler) -> list[Profile]:
+    """Return a scheduler's ordinary profiles, and the current one of its Volcano conf."""
+    profiles = list(scheduler.profiles.values())
+    if VOLCANO_GANGS in scheduler.group_schedulers:
+        from scheduler.volcano.runner import runner_of  # imported only when enabled
+
+        if (runner := runner_of(scheduler)) is not None:
+            profiles.append(runner.engine.profile)
+    return profiles
 
 
 def watched_kinds(profiles: Iterable[Profile]) -> list[Kind[Any]]:

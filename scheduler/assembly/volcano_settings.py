@@ -37,9 +37,10 @@ class VolcanoSettings(msgspec.Struct, frozen=True, kw_only=True):
         return self.operator != "false"
 
     def rbac_rules(self, profiles: Iterable[Profile]) -> list[dict[str, list[str]]]:
-        """Return the rules for `profiles` and this one. They cover every conf, so that a reload needs no new ones."""
+        """Return the rules for `profiles` and this one, including those of the plugins that the conf lists."""
         from scheduler.volcano.kinds import OPERATOR_WRITES, WATCHES, WRITES
 
+        profiles = [*profiles, volcano_profile(self.conf, self.source)]
         return rbac_rules(profiles, WATCHES, (*WRITES, *OPERATOR_WRITES) if self.has_operator else WRITES)
 
 
@@ -59,17 +60,18 @@ def read_volcano_settings(namespace: argparse.Namespace, config: KubeSchedulerCo
     if any(profile.scheduler_name == name for profile in config.profiles):
         raise ValueError(f'--volcano-scheduler-name: "{name}" is already the name of a profile; choose another')
     conf = load_conf(source)
-    _check_arguments(conf, source, name)
+    volcano_profile(conf, source)
     return VolcanoSettings(conf=conf, source=source, name=name, operator=operator or AUTO)
 
 
-def _check_arguments(conf: VolcanoConf, source: str, name: str) -> None:
-    """Validate plugin arguments by building an engine on an empty cluster. Raises ConfigError."""
+def volcano_profile(conf: VolcanoConf, source: str) -> Profile:
+    """Return the profile of a conf on an empty cluster, for its declarations. Raises ConfigError for bad arguments."""
+    from scheduler.config.volcano.types import DEFAULT_SCHEDULER_NAME
     from scheduler.volcano.cache import JobCache
     from scheduler.volcano.engine import Engine
 
     handle = Handle(ClusterState(), MemoryWriter(MemoryCluster()), FeatureGates().enabled)
     try:
-        Engine(conf, handle, name, JobCache(handle.state, name))
+        return Engine(conf, handle, DEFAULT_SCHEDULER_NAME, JobCache(handle.state, DEFAULT_SCHEDULER_NAME)).profile
     except ValueError as exc:
         raise ConfigError(source, [plain(str(exc))]) from exc

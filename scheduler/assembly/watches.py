@@ -6,7 +6,7 @@ import logging
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from scheduler.assembly.declarations import STANDARD, watched_kinds, watches_of
+from scheduler.assembly.declarations import STANDARD, active_profiles, watched_kinds, watches_of
 from scheduler.cache.objects import NOT_LISTED
 from scheduler.client.kinds import CRD_FIX, resource_for_kind
 from scheduler.framework.events import ActionType, ClusterEvent, EventResource, OfProfile
@@ -48,7 +48,7 @@ class Watches:
         self._others.on_change = self._scheduler.queue.on_profile_change = self._update
 
     def _declared(self) -> list[Kind[Any]]:
-        return [*watched_kinds(self._scheduler.profiles.values()), *self._others.kinds()]
+        return [*watched_kinds(active_profiles(self._scheduler)), *self._others.kinds()]
 
     def _wanted(self) -> dict[str, Kind[Any]]:
         return {kind.key: kind for kind in self._declared()}

@@ -139,6 +139,27 @@ leaderElection:
 {{- toJson $values }}
 {{- end }}
 
+{{/* A JSON object that maps each plugin in volcano.conf to its arguments. The conf may be a ConfigMap, as for --volcano-conf. */}}
+{{- define "berth.volcanoPlugins" -}}
+{{- $volcano := include "berth.volcano" . | fromJson }}
+{{- $conf := ternary (default "" $volcano.conf) "" $volcano.enabled | fromYaml }}
+{{- if eq (toString $conf.kind) "ConfigMap" }}
+{{- $data := default dict $conf.data }}
+{{- $key := keys $data | first }}
+{{- range keys $data }}
+{{- if hasSuffix ".conf" . }}{{ $key = . }}{{ end }}
+{{- end }}
+{{- $conf = get $data "volcano-scheduler.conf" | default (get $data (toString $key)) | fromYaml }}
+{{- end }}
+{{- $plugins := dict }}
+{{- range $conf.tiers }}
+{{- range (default dict .).plugins }}
+{{- if kindIs "map" . }}{{ $_ := set $plugins (toString .name) (default dict .arguments) }}{{ end }}
+{{- end }}
+{{- end }}
+{{- toJson $plugins }}
+{{- end }}
+
 {{/* A JSON object that maps to true each plugin that a profile enables or schedulerPlugins.extra lists. */}}
 {{- define "berth.enabledPlugins" -}}
 {{- $names := dict }}

@@ -91,6 +91,7 @@ rules:
     verbs: [patch]
   {{- end }}
   {{- end }}
+  {{- $volcanoPlugins := include "berth.volcanoPlugins" . | fromJson }}
   {{- if or $plugins.TargetLoadPacking $plugins.LoadVariationRiskBalancing }}
   # The measured load of nodes.
   - apiGroups: [metrics.k8s.io]
@@ -121,6 +122,12 @@ rules:
   - apiGroups: [""]
     resources: [resourcequotas]
     verbs: [get, list, watch]
+  {{- if hasKey $volcanoPlugins "network-topology-aware" }}
+  # The network's domains.
+  - apiGroups: [topology.volcano.sh]
+    resources: [hypernodes]
+    verbs: [get, list, watch]
+  {{- end }}
   {{- if ne (toString $volcano.operator) "false" }}
   # The operator puts bare Pods in groups, using the annotations of their owners.
   - apiGroups: [scheduling.volcano.sh]

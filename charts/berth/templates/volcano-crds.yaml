@@ -1,4 +1,9 @@
 {{- $volcano := include "berth.volcano" . | fromJson }}
 {{- if and $volcano.enabled $volcano.installCRDs }}
-{{- include "berth.missingCRDs" (.Files.Get "volcano/crds.yaml") }}
+{{- $topology := hasKey (include "berth.volcanoPlugins" . | fromJson) "network-topology-aware" }}
+{{- range splitList "\n---" (.Files.Get "volcano/crds.yaml") }}
+{{- if or $topology (ne (fromYaml .).spec.names.kind "HyperNode") }}
+{{- include "berth.missingCRDs" . }}
+{{- end }}
+{{- end }}
 {{- end }}
