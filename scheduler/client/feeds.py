@@ -101,6 +101,15 @@ class ApiReader:
             if not token:
                 return found
 
+    async def get(self, path: str) -> bytes:
+        """Return the body at a path that is not a list of objects. Raises ApiError, TransportError or FeedError."""
+        try:
+            return await self._session.request("GET", path)
+        except ApiError as exc:
+            if exc.status == 403:
+                raise FeedError(f"cannot get {path}: {RBAC_FIX}") from exc
+            raise
+
 
 def _read_page(kind: Kind[T], body: bytes) -> tuple[list[T], list[str], str]:
     """Return a page's valid objects, the errors of the others, and the token of the next page."""
