@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import re
 from typing import TYPE_CHECKING, Any, Final, Generic, NamedTuple, TypeVar, cast, overload
 
@@ -67,12 +68,20 @@ class Kind(Generic[T]):
         self.key = self.resource.type.__name__
         """The kind's name in the object store: "Service", or "racks.v1.example.com" for a custom kind."""
         self._type: Any = own or type or dict
+        self.only: tuple[str, str] | None = None
+        """The namespace and name of the only object to watch, or None for all."""
 
     def __repr__(self) -> str:
         return f"Kind({self.key})"
 
     def __str__(self) -> str:
         return f"{self.resource.plural}.{self.resource.group}".rstrip(".")
+
+    def named(self, namespace: str, name: str) -> Kind[T]:
+        """Return an entry for `Plugin.watches` that needs only one object."""
+        narrowed = copy.copy(self)
+        narrowed.only = namespace, name
+        return narrowed
 
     def allow(self, *verbs: str, subresource: str = "") -> Permission:
         """Return an entry for `Plugin.writes`."""

@@ -21,6 +21,7 @@ class Change(enum.IntFlag):
     TAINTS = 1 << 2
     """Taints, or spec.unschedulable."""
     ALLOCATABLE = 1 << 3
+    """Allocatable resources, or the registered vGPU cards."""
     REQUESTED = 1 << 4
     """Requests, non-zero requests or the number of pods."""
     PORTS = 1 << 5

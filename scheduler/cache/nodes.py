@@ -10,6 +10,7 @@ import numpy as np
 import numpy.typing as npt
 
 from scheduler.api.quantity import milli_value, value
+from scheduler.api.vgpu import REGISTER
 from scheduler.cache.changes import Change, ChangeLog
 from scheduler.cache.images import ImageTable
 from scheduler.cache.interning import InternTable
@@ -262,6 +263,8 @@ def _difference(old: Node, new: Node) -> Change:
         changed |= Change.CONDITIONS
     if old.metadata.annotations != new.metadata.annotations:
         changed |= Change.ANNOTATIONS
+        if old.metadata.annotations.get(REGISTER) != new.metadata.annotations.get(REGISTER):
+            changed |= Change.ALLOCATABLE
     return changed
 
 

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
+from scheduler.api import vgpu
 from scheduler.api.conditions import (
     DISRUPTION_TARGET,
     POD_SCHEDULED,
@@ -66,6 +67,10 @@ class PodInfo(msgspec.Struct, gc=False, eq=False, kw_only=True):
     extended_claim_status: PodExtendedResourceClaimStatus | None = None
     group: str = ""
     """The name of its scheduling.k8s.io PodGroup, or ""."""
+    vgpu_shares: str | None = None
+    """Its shares of GPUs, as in `vgpu.SHARES`. None until it is bound, or until they are chosen for an assumed pod."""
+    vgpu_options: vgpu.Options = ()
+    vgpu_group: str = ""
     row: int = NO_ROW
 
     @property
@@ -112,7 +117,7 @@ def _shared(types: tuple[str, ...]) -> tuple[str, ...]:
 def pod_info(pod: Pod, shapes: ShapeTable) -> PodInfo:
     """Build the record of a pod. Texts that many pods have in common are interned."""
     meta, spec, status = pod.metadata, pod.spec, pod.status
-    shape = shapes.shape(pod)
+    shape, annotations = shapes.shape(pod), meta.annotations
     target = scheduled = None
     types: tuple[str, ...] = ()
     if status.conditions:
@@ -143,6 +148,9 @@ def pod_info(pod: Pod, shapes: ShapeTable) -> PodInfo:
         claim_statuses=status.resource_claim_statuses,
         extended_claim_status=status.extended_resource_claim_status,
         group=(spec.scheduling_group.pod_group_name or "") if spec.scheduling_group else "",
+        vgpu_shares=annotations.get(vgpu.SHARES, "") if spec.node_name else None,
+        vgpu_options=vgpu.options_of(annotations) if annotations else (),
+        vgpu_group=vgpu.group_of(annotations) if annotations else "",
     )
 
 

@@ -85,9 +85,14 @@ class ClusterState:
         return pod_info(pod, self.shapes)
 
     def set_pod(self, pod: PodInfo) -> PodInfo | None:
-        """Add or update an assigned pod, and return the previous record, which may be an assumed one."""
+        """Add or update an assigned pod, and return the previous record, which may be an assumed one.
+
+        A bound pod keeps the vGPU shares that it was first seen with: editing its annotation moves no container.
+        """
         old = self.pods.get(pod.uid)
-        self._assumed.pop(pod.uid, None)
+        assumed = self._assumed.pop(pod.uid, None)
+        if old is not None and old.vgpu_shares and assumed is None and old.node_name == pod.node_name:
+            pod.vgpu_shares = old.vgpu_shares
         if old is not None and _same_usage(old, pod):
             if old.shape is not pod.shape and old.row != NO_ROW:
                 self.counters.recount(old, pod, old.row)
@@ -236,5 +241,6 @@ def _same_usage(old: PodInfo, new: PodInfo) -> bool:
         old.node_name == new.node_name
         and old.terminating == new.terminating
         and old.usage == new.usage
+        and (old.vgpu_shares or "") == (new.vgpu_shares or "")
         and (old.shape is new.shape or (old.shape.volumes is None and new.shape.volumes is None))
     )

@@ -27,7 +27,7 @@ from scheduler.client.readback import read_pod
 
 if TYPE_CHECKING:
     import random
-    from collections.abc import Callable
+    from collections.abc import Callable, Mapping
 
     from scheduler.client.transport.http1 import HttpResponse
     from scheduler.client.transport.session import Session
@@ -57,9 +57,11 @@ class BindSettings:
     backoff_cap: float = 5.0
 
 
-def binding_body(namespace: str, name: str, uid: str, node: str) -> bytes:
+def binding_body(namespace: str, name: str, uid: str, node: str, annotations: Mapping[str, str] | None = None) -> bytes:
     """Encode a Binding. Its UID is a precondition, so it cannot bind another pod of the same name."""
-    meta = {"name": name, "namespace": namespace, "uid": uid}
+    meta: dict[str, object] = {"name": name, "namespace": namespace, "uid": uid}
+    if annotations:
+        meta["annotations"] = annotations
     target = {"kind": "Node", "name": node}
     return msgspec.json.encode({"apiVersion": "v1", "kind": "Binding", "metadata": meta, "target": target})
 
@@ -68,7 +70,7 @@ class Binder:
     """Sends bind requests and determines their outcome. Holds no state between binds.
 
     ``obstacle`` maps a pod's UID to the reason why its bind must not be sent now, or to "". It is called right before
-    each request is written.
+    each request is written. ``annotations`` maps the UID to the annotations of the Binding.
     """
 
     def __init__(
@@ -78,7 +80,9 @@ class Binder:
         *,
         rng: random.Random | None = None,
         obstacle: Callable[[str], str] = lambda _uid: "",
+        annotations: Callable[[str], Mapping[str, str] | None] = lambda _uid: None,
     ) -> None:
+        self._annotations = annotations
         self._obstacle = obstacle
         self._session = session
         self._settings = settings or BindSettings()
@@ -106,7 +110,7 @@ class Binder:
                 told(False if response is not None and _CLIENT_ERROR <= response.status < _SERVER_ERROR else None)
 
         path = PODS.path(namespace, name, "binding")
-        body = binding_body(namespace, name, uid, node)
+        body = binding_body(namespace, name, uid, node, self._annotations(uid))
         within = self._settings.request_timeout
         return self._session.begin("POST", path, body=body, heard=on_response, within=within, obstacle=obstacle)
 
@@ -121,7 +125,7 @@ class Binder:
         clock = asyncio.get_running_loop().time
         deadline = clock() + settings.deadline
         backoff = Backoff(settings.backoff_base, settings.backoff_cap, rng=self._rng)
-        body = binding_body(namespace, name, uid, node)
+        body = binding_body(namespace, name, uid, node, self._annotations(uid))
         may_land_until = clock() + settings.request_timeout if lost else float("-inf")
         for attempt in itertools.count(1):
             error = await self._send(namespace, name, uid, body)

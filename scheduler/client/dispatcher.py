@@ -80,7 +80,13 @@ class Dispatcher(Writer):
         It is called right before each bind request is written, so it must be fast. `bind` raises the reason as
         BindAbortedError, unless an earlier attempt turns out to have bound the pod.
         """
-        self._binder = Binder(session, self._settings.bind, rng=self._rng, obstacle=lambda uid: self.bind_obstacle(uid))
+        self._binder = Binder(
+            session,
+            self._settings.bind,
+            rng=self._rng,
+            obstacle=lambda uid: self.bind_obstacle(uid),
+            annotations=lambda uid: self.bind_annotations(uid) if self.bind_annotations else None,
+        )
         self._volumes = VolumeWriter(session, within=self._settings.request_timeout)
         self._annotations = AnnotationWriter(
             event_session or session, self._slots, within=self._settings.request_timeout

@@ -13,7 +13,7 @@ import msgspec
 from scheduler.api.objects import Model, ObjectReference
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Callable, Mapping, Sequence
 
     from scheduler.api.objects import PersistentVolume, PersistentVolumeClaim, PodCondition
     from scheduler.client.informer import Informer, KeepPolicy
@@ -89,6 +89,9 @@ class EventSink(Protocol):
 
 class Writer(EventSink, Protocol):
     """Performs the scheduler's writes to a cluster."""
+
+    bind_annotations: Callable[[str], Mapping[str, str] | None] | None = None
+    """Maps a pod's UID to the annotations that its bind adds to it, in the same write."""
 
     async def bind(self, namespace: str, name: str, uid: str, node: str) -> None:
         """Bind the pod to the node, and return once the bind is confirmed.

@@ -126,6 +126,19 @@ class Selection(Generic[T]):
     field: str = ""
     label: str = ""
     matches: Callable[[T], bool] | None = None
+    namespace: str = ""
+
+
+def selection_for_kind(kind: Kind[Any]) -> Selection[Any] | None:
+    """Return the selection of a kind that names a single object. RBAC can then be limited to that name."""
+    if kind.only is None:
+        return None
+    namespace, name = kind.only
+    return Selection(
+        field=f"metadata.name={name}",
+        matches=lambda item: (item.metadata.namespace, item.metadata.name) == (namespace, name),
+        namespace=namespace,
+    )
 
 
 def _unfinished(pod: objects.Pod) -> bool:

@@ -24,7 +24,7 @@ class Lister(Generic[T]):
 
     def __init__(self, session: Session, resource: Resource[T], selection: Selection[T]) -> None:
         self._session = session
-        self._path = resource.path()
+        self._path = resource.path(selection.namespace)
         self._selectors = {"fieldSelector": selection.field, "labelSelector": selection.label}
         self._reader = ObjectReader(resource)
 

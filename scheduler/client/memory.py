@@ -26,7 +26,7 @@ from scheduler.client.kinds import resource as resource_for
 from scheduler.client.memory_requests import apply_request
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Sequence
+    from collections.abc import Callable, Iterable, Mapping, Sequence
 
     from scheduler.api.objects import PersistentVolume, PersistentVolumeClaim, PodStatus
     from scheduler.client.interface import Event
@@ -145,7 +145,9 @@ class MemoryCluster(Source, EventSink):
         unchanged = new is old
         return manifest_of(new if unchanged else self.put(new))
 
-    def bind(self, namespace: str, name: str, uid: str, node: str) -> None:
+    def bind(
+        self, namespace: str, name: str, uid: str, node: str, annotations: Mapping[str, str] | None = None
+    ) -> None:
         """Bind a pod, or raise PodGoneError or BindConflictError.
 
         Follows the Binding subresource (pkg/registry/core/pod/storage/storage.go).
@@ -168,6 +170,9 @@ class MemoryCluster(Source, EventSink):
         scheduled = PodCondition(type="PodScheduled", status="True", last_transition_time=self._timestamp())
         status = _with_conditions(pod.status, [scheduled])
         status = msgspec.structs.replace(status, nominated_node_name="")
+        if annotations:
+            metadata = msgspec.structs.replace(pod.metadata, annotations={**pod.metadata.annotations, **annotations})
+            pod = msgspec.structs.replace(pod, metadata=metadata)
         self.put(msgspec.structs.replace(pod, spec=msgspec.structs.replace(pod.spec, node_name=node), status=status))
 
     def patch_pod_status(
@@ -275,7 +280,10 @@ class MemoryWriter(Writer):
 
     async def bind(self, namespace: str, name: str, uid: str, node: str) -> None:
         """Bind a pod; see ``interface.Writer``."""
-        self._cluster.bind(namespace, name, uid, node)
+        self._bind(namespace, name, uid, node)
+
+    def _bind(self, namespace: str, name: str, uid: str, node: str) -> None:
+        self._cluster.bind(namespace, name, uid, node, self.bind_annotations(uid) if self.bind_annotations else None)
 
     def bind_soon(self, namespace: str, name: str, uid: str, node: str, told: Callable[[bool], None]) -> bool:
         """Return False, so that the caller uses ``bind``; see ``interface.Writer``."""

@@ -12,6 +12,8 @@ from scheduler.cycle.recheck import lost_devices, lost_node, planned_devices
 from scheduler.framework.trace import YIELD
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
+
     from scheduler.api.objects import Node, Pod
     from scheduler.cache.state import ClusterState
     from scheduler.concurrency.state_lock import StateLock
@@ -19,6 +21,9 @@ if TYPE_CHECKING:
     from scheduler.cycle.in_flight_binds import Bind, Unit
     from scheduler.cycle.rivals.yielding import Yielding
     from scheduler.metrics.scheduler_metrics import SchedulerMetrics
+
+BIND_ANNOTATIONS: Final = "bind annotations"
+"""The key in `cycle.data` of the annotations that the API server adds to the pod as it binds it."""
 
 _POSTPONED: Final = "the bind is postponed until its node has been checked again"
 _STOPPING: Final = "the scheduler is stopping"
@@ -83,6 +88,11 @@ class BindCheck:
             return self.obstacle(bind.attempt) or _POSTPONED
         bind.sent = bind.unit.started = True
         return ""
+
+    def annotations(self, uid: str) -> Mapping[str, str] | None:
+        """Return the annotations for the Binding of a reserved pod, if it has any."""
+        bind = self.binds.by_uid.get(uid)
+        return None if bind is None else bind.attempt.cycle.data.get(BIND_ANNOTATIONS)
 
     def was_refused(self, attempt: Attempt) -> bool:
         """Return whether a failed bind was stopped by `before_request`. The pod is then known to be unbound."""

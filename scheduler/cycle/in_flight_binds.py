@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from scheduler.api import vgpu
 from scheduler.api.conditions import is_terminal
 
 if TYPE_CHECKING:
@@ -139,12 +140,12 @@ class InFlightBinds:
             self._mark(node)
 
     def _takes_more(self, new: Pod) -> bool:
-        """Return whether a pod is new on its node or was resized."""
+        """Return whether a pod is new on its node, was resized, or was bound with other vGPU shares than ours."""
         known = self._state.pods.get(new.metadata.uid)
         if known is None or known.node_name != new.spec.node_name:
             return not is_terminal(new)
         if self._state.is_assumed(known.uid):
-            return False
+            return known.vgpu_shares not in (None, new.metadata.annotations.get(vgpu.SHARES, ""))
         try:
             return self._state.info(new).usage != known.usage
         except Exception:  # An unreadable pod closes its node. `EventHandlers` reports it.
@@ -159,4 +160,5 @@ class InFlightBinds:
 
 
 def _scheduling_fields(node: Node) -> object:
-    return node.spec, node.metadata.labels, node.status.allocatable, node.status.declared_features
+    cards = node.metadata.annotations.get(vgpu.REGISTER)
+    return node.spec, node.metadata.labels, node.status.allocatable, node.status.declared_features, cards

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import abc
 import logging
 from typing import TYPE_CHECKING, cast
 
@@ -19,11 +20,20 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
 
     from scheduler.api.devices import AllocationResult
+    from scheduler.cache.pods import PodInfo
     from scheduler.framework.interface import FilterPlugin
     from scheduler.framework.runtime.profile import Profile
     from scheduler.plugins.dynamic_resources import DynamicResources
 
 log = logging.getLogger(__name__)
+
+
+class RecheckedReserve(ReservePlugin):
+    """A Reserve plugin whose reservation a change of the node, or another scheduler's pod, can invalidate."""
+
+    @abc.abstractmethod
+    def lost(self, placed: PodInfo) -> str:
+        """Return why an assumed pod cannot keep what was reserved for it, or "" if it can."""
 
 
 def recheck(profile: Profile, decided: Cycle, *, before_bind: bool = False, without: Iterable[str] = ()) -> str:
@@ -40,8 +50,11 @@ def recheck(profile: Profile, decided: Cycle, *, before_bind: bool = False, with
     if row is None:
         return "it was deleted"
     with state.what_if() as trial:
-        for pod in (placed, *filter(None, map(state.assumed.get, without))):
+        for pod in filter(None, map(state.assumed.get, without)):
             trial.remove(pod)
+        if reason := _lost_reservation(profile, placed):
+            return reason
+        trial.remove(placed)
         cycle = Cycle(decided.pod, state, profile.name)
         node = NodeView(state.nodes, np.array([row], np.intp))
         for plugin in profile.filter:
@@ -75,6 +88,11 @@ def lost_devices(profile: Profile, decided: Cycle) -> str:
         if conflict := find_conflict(devices_of(decided.state), (namespace, name), allocation):
             return f"claim {namespace}/{name} lost a race with another claim: {conflict.message}"
     return ""
+
+
+def _lost_reservation(profile: Profile, placed: PodInfo) -> str:
+    reasons = (plugin.lost(placed) for plugin in profile.reserve if isinstance(plugin, RecheckedReserve))
+    return next(filter(None, reasons), "")
 
 
 def _is_rechecked(plugin: FilterPlugin) -> bool:

@@ -120,12 +120,12 @@ class CaseRunner:
         return self._decide(self._read(case))
 
     def _run_volcano(self, case: Mapping[str, Any]) -> dict[str, Any]:
-        from scheduler.testing.volcano_cases import run_case
-        from scheduler.volcano.kinds import WATCHES
+        from scheduler.testing.volcano_cases import kinds_of, run_case
 
         if not isinstance(case["conf"], str):
             raise CaseError("conf: expected the text of a scheduler.conf")
-        objects = [_decoded(f"objects[{index}]", value, WATCHES) for index, value in enumerate(_list(case, "objects"))]
+        kinds = kinds_of(case["conf"])
+        objects = [_decoded(f"objects[{index}]", value, kinds) for index, value in enumerate(_list(case, "objects"))]
         return run_case(case["conf"], filter(None, objects), self._registry, self._gates, self._metrics)
 
     def _read(self, case: Mapping[str, Any]) -> _Read:

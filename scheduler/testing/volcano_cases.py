@@ -1,7 +1,8 @@
 """Runs one Volcano session on an in-memory cluster, through the same runner as `berth run`.
 
 A case is {"id", "conf": the text of scheduler.conf, "objects": [...]}. The result has "binds" and "pipelined" (pod to
-node), "evictions", "phases" (of every PodGroup) and "scores" (pod to node to total). Names are namespace/name.
+node), "evictions", "phases" (of every PodGroup), "scores" (pod to node to total) and, with vGPU, "devices" (bound pod
+to its volcano.sh/vgpu-ids-new). Names are namespace/name.
 """
 
 from __future__ import annotations
@@ -12,19 +13,28 @@ from random import Random
 from typing import TYPE_CHECKING, Any
 
 from scheduler.assembly.build import assemble, connect
+from scheduler.assembly.declarations import watched_kinds
+from scheduler.assembly.volcano_settings import volcano_profile
 from scheduler.client.memory import MemoryCluster, MemoryWriter
 from scheduler.config.load import default_config
 from scheduler.config.volcano.load import parse_conf
+from scheduler.volcano.kinds import WATCHES
 from scheduler.volcano.model.job import NO_GROUP
 from scheduler.volcano.runner import runner_of
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
 
+    from scheduler.api.kinds import Kind
     from scheduler.config.features import FeatureGates
     from scheduler.cycle.scheduler import Scheduler
     from scheduler.framework.handle import Factory
     from scheduler.metrics.scheduler_metrics import SchedulerMetrics
+
+
+def kinds_of(conf: str) -> list[Kind[Any]]:
+    """Return the kinds that a session reads under a conf. Raises ConfigError."""
+    return [*WATCHES, *watched_kinds([volcano_profile(parse_conf(conf, "conf"), "conf")])]
 
 
 def run_case(
@@ -60,6 +70,9 @@ async def _run_session(scheduler: Scheduler, cluster: MemoryCluster) -> dict[str
         "phases": phases | {key: job.phase for key, job in result.jobs.items()},
         "scores": result.scores,
     }
+    if runner.engine.pool.cards is not None:
+        placed = (scheduler.state.pods.get(placement.pod.uid) for placement in result.binds.values())
+        answer["devices"] = {pod.key: pod.vgpu_shares for pod in placed if pod is not None and pod.vgpu_shares}
     if result.errors:
         answer["error"] = "; ".join(result.errors)
     return answer

@@ -6,6 +6,8 @@ import logging
 import time
 from typing import TYPE_CHECKING, Final
 
+from msgspec.structs import replace
+
 from scheduler.cache.changes import Change
 from scheduler.concurrency.suspension import checkpoint
 from scheduler.cycle.group.binding import GroupBinding
@@ -130,6 +132,8 @@ class PlanExecutor:
             cycle = Cycle(pod, self._state, profile.name, recorder=cycle.recorder)
         if reason := verify(profile, cycle, node, refilter=refilter, skip=frozenset() if changed else _COUNTS_WAITING):
             raise _RejectedError(reason)
+        if operation.pod.vgpu_shares is not None:  # The cards are part of the decision. Reserve checks them.
+            pod = replace(pod, vgpu_shares=operation.pod.vgpu_shares)
         now = self._scheduler.queue.now()
         entry = QueuedPod(pod=pod, timestamp=now, first_attempt=pod.created or now, attempts=1)
         result = self._scheduler.binding_cycle.reserve(profile, cycle, entry, node, time.perf_counter())

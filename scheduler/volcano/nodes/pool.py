@@ -11,10 +11,12 @@ from scheduler.config.volcano.catalog import LEAST_STRANDED
 from scheduler.framework import names
 from scheduler.framework.codes import codes_in
 from scheduler.framework.cycle import Cycle
+from scheduler.framework.interface import BindPlugin, ReservePlugin
 from scheduler.framework.runtime.filtering import active_filters
 from scheduler.framework.runtime.pre_filter import run_pre_filters
 from scheduler.framework.status import PluginError
 from scheduler.plugins.registry import IN_TREE
+from scheduler.volcano.nodes.cards import Cards
 from scheduler.volcano.nodes.columns import NodeColumns
 from scheduler.volcano.nodes.fit import Fit, Rejection
 from scheduler.volcano.nodes.profile import build_profile
@@ -24,11 +26,15 @@ from scheduler.volcano.plugins.registry import PLUGINS
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
+    import numpy as np
+    import numpy.typing as npt
+
     from scheduler.cache.pods import PodInfo
     from scheduler.config.volcano.types import VolcanoConf
     from scheduler.framework.handle import Handle
     from scheduler.framework.interface import ScorePlugin
     from scheduler.framework.runtime.profile import Profile
+    from scheduler.volcano.nodes.fit import Rows
 
 
 class NodePool:
@@ -55,6 +61,11 @@ class NodePool:
             companion = PLUGINS[key].companion(conf, handle, former.profile.plugins.get(key) if former else None)
             if companion is not None:
                 self.profile.plugins[key] = companion
+            if isinstance(companion, ReservePlugin):
+                self.profile.reserve.insert(0, companion)
+            if isinstance(companion, BindPlugin):
+                self.profile.bind.insert(0, companion)
+        self.cards = next((plugin for plugin in self.profile.plugins.values() if isinstance(plugin, Cards)), None)
         self._terminating: dict[str, list[PodInfo]] = {}
         self._touched = self.state.pods.follow()
         self._table_version = -1
@@ -62,7 +73,9 @@ class NodePool:
     def open(self, evicting: Iterable[str] = ()) -> SessionNodes:
         """Return the nodes for a session. `evicting` has the UIDs of pods whose deletion is not visible yet."""
         self._find_terminating()
-        victims = filter(None, map(self.state.pods.get, evicting))
+        victims = list(filter(None, map(self.state.pods.get, evicting)))
+        if self.cards is not None:
+            self.cards.open([pod.uid for pod in victims])
         return SessionNodes(self, chain(victims, *self._terminating.values()))
 
     def _find_terminating(self) -> None:
@@ -80,7 +93,7 @@ class NodePool:
 
 
 class SessionNodes(NodeColumns):
-    """The resource columns of a session, together with the Kubernetes filters."""
+    """The resource columns of a session, narrowed by the room on shared cards, and the Kubernetes filters."""
 
     def __init__(self, pool: NodePool, releasing: Iterable[PodInfo]) -> None:
         super().__init__(pool.state, releasing)
@@ -88,6 +101,32 @@ class SessionNodes(NodeColumns):
         self.scorer = pool.scorer
         self.least_stranded = pool.least_stranded
         self._live = self.table.live[: self.table.size].copy()
+        self._cards = pool.cards
+
+    def slots(self, pod: PodInfo) -> npt.NDArray[np.float64]:
+        """Return an upper bound on the number of such pods on each node; see `NodeColumns`."""
+        slots = super().slots(pod)
+        if self._cards is not None and (full := self._cards.full(pod)) is not None:
+            slots[full] = 0
+        return slots
+
+    def candidates(self, pod: PodInfo, rows: Rows) -> tuple[Rows, bool]:
+        """Narrow feasible rows to those where the pod fits now; see `NodeColumns`."""
+        if self._cards is None or (delayed := self._cards.delayed(pod)) is None:
+            return super().candidates(pod, rows)
+        idle, now = super().candidates(pod, rows[~delayed[rows]])
+        return (idle, True) if now else (rows, False)
+
+    def fits_idle(self, pod: PodInfo, row: int) -> bool:
+        """Return whether the pod fits on a node and its cards now."""
+        return super().fits_idle(pod, row) and (self._cards is None or self._cards.fits_now(pod, row))
+
+    def fits_future_idle(self, pod: PodInfo, row: int, freed: Iterable[PodInfo] = ()) -> bool:
+        """Return whether the pod fits on a node and its cards once releasing pods and the `freed` ones are gone."""
+        if self._cards is None:
+            return super().fits_future_idle(pod, row, freed)
+        freed = list(freed)
+        return super().fits_future_idle(pod, row, freed) and self._cards.fits(pod, row, freed)
 
     def cycle(self, pod: PodInfo) -> Cycle:
         """Start an attempt to place a pod."""

@@ -1,0 +1,1 @@
+"""Shares of GPUs, assigned by the protocol of Volcano's vGPU device plugin. See docs/volcano-vgpu.md."""

@@ -1,0 +1,246 @@
+"""Finds room on the cards for a pod, and reserves its shares."""
+
+from __future__ import annotations
+
+import math
+from typing import TYPE_CHECKING, Final
+
+import numpy as np
+
+from scheduler.api import vgpu
+from scheduler.cycle.bind_check import BIND_ANNOTATIONS
+from scheduler.cycle.recheck import RecheckedReserve
+from scheduler.framework.group import OperationKind, Participant
+from scheduler.framework.status import unschedulable
+from scheduler.volcano.nodes.cards import Cards
+from scheduler.volcano.nodes.fit import Rejection
+from scheduler.volcano.vgpu.choice import Offer, allowed_cards, choose
+from scheduler.volcano.vgpu.ledger import CORES, EXCLUSIVE, MEMORY, SLOTS
+from scheduler.volcano.vgpu.protocol import Share, bind_annotations, format_shares
+from scheduler.volcano.vgpu.request import ALL_CORES, asks_of, restrictions_of
+
+if TYPE_CHECKING:
+    from collections.abc import Collection, Sequence
+
+    from scheduler.cache.pods import PodInfo
+    from scheduler.framework.cycle import Cycle
+    from scheduler.framework.group import Operation
+    from scheduler.framework.handle import Handle
+    from scheduler.framework.status import Status
+    from scheduler.volcano.nodes.fit import Mask, Rows
+    from scheduler.volcano.nodes.ranking import Scores
+    from scheduler.volcano.vgpu.choice import Choice
+    from scheduler.volcano.vgpu.config import DeviceConfig
+    from scheduler.volcano.vgpu.ledger import Ledger
+    from scheduler.volcano.vgpu.request import Ask
+
+_UNKNOWN: Final = f" (a pod there has no valid {vgpu.SHARES} annotation, so it counts on every card)"
+_NO_ROOM: Final = "the node's vGPU cards have no room for the pod"
+
+
+class Allocator(RecheckedReserve, Cards, Participant):
+    """The part of deviceshare that outlives sessions.
+
+    As in Volcano, a node that has not registered any cards accepts every pod, and assigns it nothing.
+    """
+
+    name = "deviceshare"
+
+    def __init__(self, handle: Handle, ledger: Ledger, config: DeviceConfig, policy: str) -> None:
+        self.ledger = ledger
+        self.config = config
+        self.watches = (config.kind,)
+        self._handle = handle
+        self._table = handle.state.nodes
+        self._policy = policy
+        self._last: dict[bool, tuple[object, Choice]] = {}
+        """The latest choice for all nodes and that for one node, each with its inputs."""
+
+    def open(self, evicting: Collection[str]) -> None:
+        """Read the ConfigMap and the registrations; see `Cards`."""
+        self.config.refresh()
+        self.ledger.set_names(self.config.names)
+        self.ledger.sync()
+        self.ledger.set_evicting(evicting)
+
+    def asks(self, pod: PodInfo) -> tuple[Ask, ...]:
+        """Return the pod's requests, which are empty if it needs no cards."""
+        return asks_of(pod, self.ledger.names)
+
+    def rejections(self, pod: PodInfo) -> list[Rejection]:
+        """Return the nodes whose cards cannot take a pod that asks for some, by what they lack."""
+        size, ledger = self._table.size, self.ledger
+        if self.config.error:
+            return [self._rejection(self.config.error, np.ones(size, np.bool_))]
+        registered = ledger.counts[:size] > 0
+        found = [
+            self._rejection(
+                f"node(s) {reason}", self._mask([row for row, why in ledger.refused.items() if why == reason])
+            )
+            for reason in set(ledger.refused.values())
+        ]
+        if refusal := restrictions_of(pod.vgpu_options).refusal:
+            return [*found, self._rejection(refusal, registered)]
+        unknown = self._mask(ledger.unknown_rows)
+        for mask, text in self._choice(pod, None).lacks:
+            for part, suffix in ((mask & registered & ~unknown, ""), (mask & unknown, _UNKNOWN)):
+                if part.any():
+                    found.append(self._rejection(f"node(s) {text}{suffix}", part))
+        return found
+
+    def scores(self, pod: PodInfo, rows: Rows) -> Scores:
+        """Return the rounded scores of some nodes. A node whose cards cannot take the pod has 0."""
+        choice = self._choice(pod, None)
+        return np.where(choice.fits[rows], np.floor(choice.scores[rows] + 0.5), 0.0)
+
+    def score(self, pod: PodInfo, row: int) -> float:
+        """Return `scores` for one node."""
+        choice = self._choice(pod, row)
+        return math.floor(choice.scores.item() + 0.5) if choice.fits.item() else 0
+
+    def fits(self, pod: PodInfo, row: int, freed: Sequence[PodInfo] = ()) -> bool:
+        """Return whether the cards have room once victims are gone; see `Cards`."""
+        if (verdict := self._verdict(pod, row)) is not None:
+            return verdict
+        choice = self._choose(pod, slice(row, row + 1), freed=freed) if freed else self._choice(pod, row)
+        return bool(choice.fits.item())
+
+    def fits_now(self, pod: PodInfo, row: int) -> bool:
+        """Return whether the cards have room beside the victims; see `Cards`."""
+        if (verdict := self._verdict(pod, row)) is not None:
+            return verdict
+        return self.fits(pod, row) and (
+            row not in self.ledger.leaving_rows or self._beside_victims(pod, row) is not None
+        )
+
+    def delayed(self, pod: PodInfo) -> Mask | None:
+        """Return the nodes where the pod has to wait for victims; see `Cards`."""
+        if not self.ledger.leaving_rows or not self.asks(pod):
+            return None
+        now = self._choose(pod, slice(0, self._table.size), with_leaving=True)
+        return self._mask(self.ledger.leaving_rows) & ~now.fits
+
+    def full(self, pod: PodInfo) -> Mask | None:
+        """Return the rejected nodes. With several containers, another pod can change the order so that they fit."""
+        if len(self.asks(pod)) != 1 or not (rejections := self.rejections(pod)):
+            return None
+        full: Mask = np.logical_or.reduce([rejection.mask for rejection in rejections])
+        return full
+
+    def apply(self, operation: Operation) -> None:
+        """Keep counting a victim, as leaving."""
+        if operation.kind is OperationKind.EVICT:
+            self.ledger.add(operation.pod, evicted=True)
+
+    def revert(self, operation: Operation) -> None:
+        """Undo `apply`."""
+        if operation.kind is OperationKind.EVICT:
+            self.ledger.remove(operation.pod)
+
+    def reserve(self, cycle: Cycle, node: str) -> Status | None:
+        """In a search, choose the pod's cards. When its plan is executed, check those and prepare the annotations."""
+        if not (asks := self.asks(cycle.pod)):
+            return None
+        placed, row = cycle.state.assumed[cycle.pod.uid], self._table.rows[node]
+        if placed.vgpu_shares is None:
+            if not self.fits(placed, row):
+                return unschedulable(_NO_ROOM)
+            placed.vgpu_shares = self._shares(placed, row) if self.ledger.counts[row] else ""
+            self.ledger.add(placed)
+        elif reason := self.lost(placed):
+            return unschedulable(reason)
+        elif placed.vgpu_shares:
+            handed_over = [ask.handed_over for ask in asks]
+            cycle.data[BIND_ANNOTATIONS] = bind_annotations(placed.vgpu_shares, handed_over, node, self._handle.clock())
+        return None
+
+    def unreserve(self, cycle: Cycle, node: str) -> None:
+        """Do nothing: the shares end when the cluster state forgets the pod."""
+
+    def lost(self, placed: PodInfo) -> str:
+        """Return why the pod's shares are no longer free; see `RecheckedReserve`."""
+        ledger, row = self.ledger, self._table.rows[placed.node_name]
+        if not any(ask.cards for ask in self.asks(placed)):
+            return ""
+        ledger.sync()
+        holding = ledger.holding(placed)
+        if holding is None or not holding.known:
+            unchanged = not placed.vgpu_shares and not ledger.counts[row] and row not in ledger.refused
+            return "" if unchanged else "the node has registered other vGPU cards"
+        for card, _, _ in holding.shares:
+            used, has = (ledger.used[:, row, card] + ledger.leaving[:, row, card]).tolist(), ledger.cards[:, row, card]
+            shared = used[EXCLUSIVE] and used[SLOTS] > 1
+            if shared or used[SLOTS] > has[SLOTS] or used[MEMORY] > has[MEMORY] or used[CORES] > ALL_CORES:
+                return f"vGPU card {ledger.registrations[row].cards[card].uuid} no longer has room for the pod"
+        return ""
+
+    def _verdict(self, pod: PodInfo, row: int) -> bool | None:
+        """Return whether the pod fits on a node, or None if that depends on the use of its cards."""
+        if not self.asks(pod):
+            return True
+        if self.config.error or row in self.ledger.refused:
+            return False
+        if not self.ledger.counts[row]:
+            return True
+        return False if restrictions_of(pod.vgpu_options).refusal else None
+
+    def _shares(self, pod: PodInfo, row: int) -> str:
+        """Return the annotation for a pod that fits. Cards that are free now are preferred to those of victims."""
+        choice = (row in self.ledger.leaving_rows and self._beside_victims(pod, row)) or self._choice(pod, row)
+        cards = self.ledger.registrations[row].cards
+        return format_shares(
+            [Share(cards[index].uuid, ask.memory_of(cards[index].memory), ask.cores) for index in picks[0].tolist()]
+            for ask, picks in zip(self.asks(pod), choice.picks, strict=True)
+        )
+
+    def _beside_victims(self, pod: PodInfo, row: int) -> Choice | None:
+        choice = self._choose(pod, slice(row, row + 1), with_leaving=True)
+        return choice if choice.fits.item() else None
+
+    def _choice(self, pod: PodInfo, row: int | None) -> Choice:
+        """Return the choice on one node, or on all for None. Filter, score and Reserve ask for the same in turn."""
+        group = (pod.namespace, pod.vgpu_group) if pod.vgpu_options else None
+        inputs, every = (self.ledger.version, row, self.asks(pod), pod.vgpu_options, group), row is None
+        last = self._last.get(every)
+        if last is None or last[0] != inputs:
+            rows = slice(0, self._table.size) if row is None else slice(row, row + 1)
+            last = self._last[every] = inputs, self._choose(pod, rows, explain=every)
+        return last[1]
+
+    def _choose(
+        self,
+        pod: PodInfo,
+        rows: slice,
+        *,
+        freed: Sequence[PodInfo] = (),
+        with_leaving: bool = False,
+        explain: bool = False,
+    ) -> Choice:
+        """Choose cards on some nodes. The `freed` pods must be on the first."""
+        ledger, restrictions = self.ledger, restrictions_of(pod.vgpu_options)
+        cards, used = ledger.cards[:, rows], ledger.used[:, rows]
+        gone = [holding for holding in map(ledger.holding, freed) if holding is not None and not holding.leaving]
+        if gone or with_leaving:
+            used = used + ledger.leaving[:, rows] if with_leaving else used.copy()
+        for holding in gone:
+            holding.add_to(used[:, 0], -1)
+        allowed = list(allowed_cards(cards, ledger.types, restrictions))
+        if restrictions.apart:
+            free = np.ones(cards.shape[1:], np.bool_)
+            for holding in ledger.group(pod):
+                if (
+                    rows.start <= holding.row < rows.stop
+                    and not holding.leaving
+                    and all(holding is not g for g in gone)
+                ):
+                    free[holding.row - rows.start, [card for card, *amounts in holding.shares if any(amounts)]] = False
+            allowed.append((free, f"unused by the pod's group, as {vgpu.GROUP_POLICY} requires"))
+        return choose(Offer(cards, used, allowed), self.asks(pod), self._policy, explain=explain)
+
+    def _mask(self, rows: Collection[int]) -> Mask:
+        mask = np.zeros(self._table.size, np.bool_)
+        mask[list(rows)] = True
+        return mask
+
+    def _rejection(self, reason: str, mask: Mask) -> Rejection:
+        return Rejection(unschedulable(reason).by(self.name), mask)
