@@ -146,7 +146,8 @@ async def load_gangs(flags: argparse.Namespace) -> LocalGangs:
     conf = cache(partial(_volcano_conf, flags))
     if flags.volcano_conf:
         conf()  # An invalid file is an error even if the input does not need it.
-    return await _read(flags, partial(LocalGangs, GivenSettings(config, gates, conf, flags.volcano_scheduler_name)))
+    given = GivenSettings(config, gates, conf, flags.volcano_scheduler_name, bool(flags.volcano_conf))
+    return await _read(flags, partial(LocalGangs, given))
 
 
 async def _read(flags: argparse.Namespace, reader: Callable[..., V]) -> V:

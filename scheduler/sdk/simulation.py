@@ -126,8 +126,8 @@ def _with_volcano(inputs: Manifests, kinds: list[Kind[Any]], path: str, name: st
     from scheduler.simulate.volcano.simulation import VolcanoSimulation
 
     conf = load_conf(path)
-    inputs.declare(with_volcano_kinds(kinds))
-    check_objects(inputs, name)
+    inputs.declare(with_volcano_kinds(kinds, [conf]))
+    check_objects(inputs, name, [conf])
     for warning in (*conf.warnings, *inputs.notes):
         warnings.warn(warning, stacklevel=3)
     return partial(VolcanoSimulation, conf=conf, name=name, workloads=inputs.workloads.values())

@@ -39,7 +39,12 @@ class GangCopies:
         minimum = max(kind.read(kind.stored(group)).min_count, 1)
         if minimum > MAX_CREATED_PODS:
             raise ValueError(f"PodGroup {'/'.join(self.key)} needs more than {MAX_CREATED_PODS:,} members")
-        self._pods = [*pods] * minimum if len(pods) == 1 and not workloads else pods
+        is_repeated = len(pods) == 1 and not workloads and minimum > 1
+        if is_repeated and (group.get("spec") or {}).get("subGroupPolicy"):
+            raise ValueError(
+                f"PodGroup {'/'.join(self.key)} has sub-groups, so the file needs all its members, not one"
+            )
+        self._pods = [*pods] * minimum if is_repeated else pods
         self.pods = len(self._pods) + sum(workload.replicas for workload in workloads)
         """The number of pods in a copy."""
         if self.pods < minimum:

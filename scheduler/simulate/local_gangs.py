@@ -50,13 +50,15 @@ _COSCHEDULING = {
 class GivenSettings(NamedTuple):
     """The settings that the user passed. `config` is a source and a document; it and `gates` are None if not given.
 
-    `volcano` returns the conf for the pods of `volcano_name`, and is called only if the input has any.
+    `volcano` returns the conf for the pods of `volcano_name`, and is called only if the input has any, or
+    if the user has passed a conf, as `has_conf` says.
     """
 
     config: tuple[str, Any] | None
     gates: FeatureGates | None
     volcano: Callable[[], VolcanoConf]
     volcano_name: str
+    has_conf: bool = False
 
 
 class LocalGangs:
@@ -82,7 +84,8 @@ class LocalGangs:
         kinds = extra_kinds([(self._config(gates), "")], all_plugins(), gates)
         self._watched = {kind.key for kind in kinds}
         declared = {kind.key: kind for kind in (*GROUP_KINDS.values(), *kinds)}
-        self._world = self._input.world(with_volcano_kinds([*declared.values()]), given.volcano_name)
+        confs = [given.volcano()] if given.has_conf else []
+        self._world = self._input.world(with_volcano_kinds([*declared.values()], confs), given.volcano_name, confs)
         self._defined = {api: set(self._world.of(kind.resource.type)) for api, kind in GROUP_KINDS.items()}
         self._defined[VOLCANO_GANGS] |= set(self._world.of(JOBS.resource.type))
         self._schedulers: dict[str, dict[Key, str]] = {api: {} for api in GROUP_KINDS}

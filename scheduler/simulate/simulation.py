@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from scheduler.api.objects import Pod
 from scheduler.assembly.build import assemble, connect
+from scheduler.assembly.declarations import active_profiles
 from scheduler.assembly.errors import ManifestError
 from scheduler.assembly.extenders import without_binding
 from scheduler.client.kinds import NODES, PODS, REPLICA_SETS, UNFINISHED_PODS
@@ -126,7 +127,7 @@ class Simulation:
         )
         for groups in self.scheduler.group_schedulers.values():
             groups.on_preemption = self._decisions.add_group_preemption
-        self._plugins = [plugin for each in self.scheduler.profiles.values() for plugin in each.plugins.values()]
+        self._plugins = [plugin for each in active_profiles(self.scheduler) for plugin in each.plugins.values()]
         self._profile = next(iter(self.scheduler.profiles)) if takes_all else None
         names = self._scheduler_names
         for item in map(self.adopted, admitted(objects)):

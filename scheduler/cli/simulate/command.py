@@ -112,7 +112,7 @@ def _main(namespace: argparse.Namespace) -> int:
             from scheduler.cli.simulate import volcano
 
             configs = volcano.with_confs(configs, namespace.volcano_confs)
-            volcano.read_objects(namespace, manifests, kinds)
+            volcano.read_objects(namespace, manifests, kinds, configs)
             if namespace.snapshot:
                 print_findings(manifests, manifests.findings)
                 return volcano.save_trimmed(namespace, manifests, kinds, progress)

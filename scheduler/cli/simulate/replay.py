@@ -111,7 +111,7 @@ def _sides(setting: Setting) -> list[tuple[str, Given]]:
         pairs = [(configs[side % len(configs)], paths[side % len(paths)]) for side in range(count)]
         configs = [volcano.with_confs([given], [path])[0] for given, path in pairs]
         names = [f"{given.source} + {path}" if len(namespace.configs) > 1 else path for given, path in pairs]
-        volcano.read_objects(namespace, setting.manifests, kinds)
+        volcano.read_objects(namespace, setting.manifests, kinds, configs)
     else:
         read_declared(namespace, setting.manifests, kinds)
     return list(zip((AS_IT_IS, CHANGED) if namespace.compare else names, configs, strict=True))

@@ -62,6 +62,7 @@ def save_snapshot(
                 findings=findings,
                 keep_annotations=patterns,
                 described=_described(manifests, anonymize=namespace.anonymize),
+                declared_kinds=[] if namespace.anonymize else [kind.key for kind in manifests.declared_kinds],
             )
         )
 

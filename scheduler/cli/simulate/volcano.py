@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
+from scheduler.assembly.volcano_settings import volcano_profile
 from scheduler.cli.errors import warn
 from scheduler.cli.simulate.inputs import UsageError, read_declared
 from scheduler.cli.simulate.snapshot import save_snapshot
@@ -31,7 +32,8 @@ if TYPE_CHECKING:
 def with_confs(configs: list[Given], paths: list[str]) -> list[Given]:
     """Pair the configurations with the confs; a single one applies to both sides. Raises ConfigError."""
     confs = {path: _load(path) for path in paths}
-    for conf in confs.values():
+    for path, conf in confs.items():
+        volcano_profile(conf, path)  # so that an invalid argument is reported with its file
         for warning in conf.warnings:
             warn(warning)
     sides = (0, -1)[: max(len(configs), len(paths))]
@@ -49,10 +51,16 @@ def save_trimmed(
     return save_snapshot(namespace, manifests, progress, trim_objects(manifests.as_read()[0], declared))
 
 
-def read_objects(namespace: argparse.Namespace, manifests: Manifests, declared: Sequence[Kind[Any]]) -> None:
-    """Add the objects of Volcano's kinds and of the plugins' `declared` kinds. Raises ManifestError, UsageError."""
-    read_declared(namespace, manifests, with_volcano_kinds(declared))
-    check_objects(manifests, namespace.volcano_scheduler_name)
+def read_objects(
+    namespace: argparse.Namespace, manifests: Manifests, declared: Sequence[Kind[Any]], configs: Sequence[Given] = ()
+) -> None:
+    """Add the objects of Volcano's kinds, of the `declared` kinds, and of those that the confs in `configs` read.
+
+    Raises ConfigError, ManifestError or UsageError.
+    """
+    confs = [given.volcano for given in configs if given.volcano is not None]
+    read_declared(namespace, manifests, with_volcano_kinds(declared, confs))
+    check_objects(manifests, namespace.volcano_scheduler_name, confs)
     jobs = [key_of(item) for item in manifests.objects if isinstance(item, JOBS.resource.type)]
     for scale in (
         parse_scale(value, manifests.custom.catalog) for flag, value in namespace.changes if flag == "--scale"

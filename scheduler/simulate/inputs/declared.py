@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from scheduler.config.features import FeatureGates
     from scheduler.config.types import KubeSchedulerConfiguration
     from scheduler.framework.handle import Factory
+    from scheduler.framework.runtime.profile import Profile
 
 DEVICE_KINDS: Final = built_in("ResourceSlice", "DeviceTaintRule", "ResourceClaimTemplate", "ResourceClaim")
 """Like the standard kinds, these are part of every input, whichever plugins are enabled."""
@@ -24,10 +25,18 @@ def extra_kinds(
     configs: Iterable[tuple[KubeSchedulerConfiguration, str]], registry: Mapping[str, Factory], gates: FeatureGates
 ) -> list[Kind[Any]]:
     """Return the non-standard kinds that the (configuration, source) pairs watch, each once. Raises ConfigError."""
+    return nonstandard_kinds(
+        profile
+        for config, source in configs
+        for profile in check_plugins(config, gates=gates, registry=registry, source=source)
+    )
+
+
+def nonstandard_kinds(profiles: Iterable[Profile]) -> list[Kind[Any]]:
+    """Return the kinds that the profiles watch and that are not part of every input, each once."""
     standard = {kind.key for kind in (*STANDARD, *DEVICE_KINDS)}
     found: dict[str, Kind[Any]] = {}
-    for config, source in configs:
-        for kind in watched_kinds(check_plugins(config, gates=gates, registry=registry, source=source)):
-            if kind.key not in standard and (kind.key not in found or not kind.optional):
-                found[kind.key] = kind
+    for kind in watched_kinds(profiles):
+        if kind.key not in standard and (kind.key not in found or not kind.optional):
+            found[kind.key] = kind
     return list(found.values())

@@ -42,6 +42,7 @@ _EFFECTS: Final = {
     ("scheduling.volcano.sh", "PodGroup"): _NEEDS_CONF,
     ("scheduling.volcano.sh", "Queue"): _NEEDS_CONF,
     ("scheduling.x-k8s.io", "PodGroup"): "gang scheduling of its pods is not simulated",
+    ("topology.volcano.sh", "HyperNode"): "not read without a --volcano-conf that lists network-topology-aware",
     **{(KUEUE_GROUP, kind): _KUEUE for kind in ("ClusterQueue", "LocalQueue", "ResourceFlavor", "Workload")},
 }
 """Kinds that make no pods but affect scheduling, by group and kind."""

@@ -63,6 +63,8 @@ class About(msgspec.Struct, frozen=True, rename="camel"):
     """The number of annotation keys that were not saved, if it is not anonymized."""
     includes_eviction_rules: bool = False
     """False for older snapshots, which lack do-not-evict annotations and emptyDir and hostPath volumes."""
+    declared_kinds: tuple[str, ...] | None = None
+    """The keys of the non-standard kinds that were read, even if they had no objects. None for older snapshots."""
 
 
 class _List(msgspec.Struct):
@@ -81,6 +83,7 @@ def write_snapshot(
     findings: Sequence[Finding] = (),
     keep_annotations: Sequence[str] = (),
     described: DescribedInput | None = None,
+    declared_kinds: Sequence[str] = (),
 ) -> tuple[About, Pseudonyms | None]:
     """Write a snapshot, and return its metadata and any pseudonyms. Raises ManifestError if it is too large.
 
@@ -122,6 +125,7 @@ def write_snapshot(
         includes_workloads=True,
         includes_devices=True,
         includes_eviction_rules=True,
+        declared_kinds=tuple(declared_kinds),
         findings=tuple(findings),
         plugin_annotations=tuple(sorted(extra.kept)),
         omitted_annotations=len(extra.omitted),

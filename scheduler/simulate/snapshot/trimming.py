@@ -37,6 +37,7 @@ _VOLCANO_ANNOTATIONS: Final = POD_ANNOTATIONS | {
     SLA_WAITING_TIME,
     "sla-waiting-time",
     "volcano.sh/nodegroup-resource-limits",
+    *(f"volcano.sh/task-topology-{name}" for name in ("affinity", "anti-affinity", "task-order")),
 }
 """Annotations that are also kept, except when anonymizing, because they name groups and queues."""
 

@@ -5,12 +5,14 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Final
 
 from scheduler.api.decode import DecodeError
+from scheduler.api.hypernodes import HYPER_NODES
 from scheduler.api.kinds import Kind
 from scheduler.assembly.errors import ManifestError
 from scheduler.simulate.inputs.history import Identity
 from scheduler.simulate.snapshot.trimming import Trimmer
 from scheduler.simulate.volcano.job_objects import job_claims, task_pods
 from scheduler.simulate.volcano.job_spec import read_job
+from scheduler.simulate.volcano.plugin_inputs import plugin_kinds, snapshot_findings, topology_findings
 from scheduler.simulate.world import key_of
 from scheduler.volcano.kinds import JOBS, WATCHES
 
@@ -18,23 +20,29 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
     from scheduler.api.meta import Model
+    from scheduler.config.volcano.types import VolcanoConf
     from scheduler.simulate.inputs.manifests import Manifests
 
 _BY_TYPE: Final = {kind.resource.type: kind for kind in WATCHES if kind.custom}
 
 
-def with_volcano_kinds(declared: Sequence[Kind[Any]]) -> list[Kind[Any]]:
-    """Add Volcano's kinds. They are optional, so that Jobs can be tried on a cluster without Volcano."""
+def with_volcano_kinds(declared: Sequence[Kind[Any]], confs: Iterable[VolcanoConf] = ()) -> list[Kind[Any]]:
+    """Add Volcano's kinds, and those that the plugins of `confs` read. Raises ConfigError.
+
+    Volcano's own are optional, so that Jobs can be tried on a cluster without Volcano.
+    """
     known = {kind.key for kind in declared}
+    for_plugins = [kind for kind in plugin_kinds(confs) if kind.key not in known]
+    known.update(kind.key for kind in for_plugins)
     missing = (kind.resource for kind in _BY_TYPE.values() if kind.key not in known)
     added = (
         Kind(each.api_version, each.kind, each.plural, namespaced=each.namespaced, optional=True) for each in missing
     )
-    return [*declared, *added]
+    return [*declared, *for_plugins, *added]
 
 
-def check_objects(manifests: Manifests, scheduler_name: str) -> None:
-    """Validate the Volcano objects, and report the Jobs of other schedulers. Raises ManifestError."""
+def check_objects(manifests: Manifests, scheduler_name: str, confs: Sequence[VolcanoConf] = ()) -> None:
+    """Validate the Volcano objects, and report other schedulers' Jobs and what `confs` lack. Raises ManifestError."""
     for item in manifests.objects:
         kind = _BY_TYPE.get(type(item))
         title = f"Job {'/'.join(key_of(item))}: " if kind is JOBS else ""
@@ -49,6 +57,7 @@ def check_objects(manifests: Manifests, scheduler_name: str) -> None:
                 kind.read(item)
         except DecodeError as exc:
             raise ManifestError(f"{manifests.place_of(item) or 'cluster'}: {title}{exc}") from exc
+    manifests.findings += [*topology_findings(manifests), *snapshot_findings(manifests, confs)]
 
 
 def _check_job(stored: Model) -> str:
@@ -65,9 +74,12 @@ def trim_objects(objects: Iterable[Model], keep_whole: Sequence[Kind[Any]]) -> l
     trimmer, whole = Trimmer(), {kind.key for kind in keep_whole}
 
     def trim(item: Model) -> Model:
-        kind = _BY_TYPE.get(type(item))
+        kind = HYPER_NODES if isinstance(item, HYPER_NODES.resource.type) else _BY_TYPE.get(type(item))
         if kind is None or kind.key in whole:
             return item
+        if kind is HYPER_NODES:  # The CRD requires the tier, even if it is 0.
+            value = trimmer.value(kind.read(item))
+            return kind.stored(value | {"spec": {"tier": 0, **value.get("spec", {})}})
         return kind.stored(trimmer.value(read_job(item) if kind is JOBS else kind.read(item)))
 
     return [trim(item) for item in objects]

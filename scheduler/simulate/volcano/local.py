@@ -50,13 +50,16 @@ class LocalInput:
         if cluster is not None and paths:
             add_described(manifests, *cluster)
 
-    def world(self, kinds: Sequence[Kind[Any]], volcano_name: str) -> World:
-        """Add the objects of the declared `kinds`, and return a world with the pods of all workloads. Call it once."""
+    def world(self, kinds: Sequence[Kind[Any]], volcano_name: str, confs: Sequence[VolcanoConf] = ()) -> World:
+        """Add the objects of the declared `kinds`, and return a world with the pods of all workloads. Call it once.
+
+        `confs` are the Volcano confs for which the input is checked.
+        """
         manifests = self.manifests
         custom, notes = asyncio.run(read_kinds(*self._cluster, kinds)) if self._cluster is not None else ([], [])
         manifests.notes += notes
         manifests.declare(kinds, custom)
-        check_objects(manifests, volcano_name)
+        check_objects(manifests, volcano_name, confs)
         world = self.given()
         try:
             manifests.notes += make_missing_pods(world)
@@ -112,6 +115,6 @@ def load_simulation(
 ) -> VolcanoSimulation:
     """Return a synced simulation that has run no session, but already has the pods of its Jobs. See `LocalInput`."""
     found, gates = LocalInput(paths, cluster, note), FeatureGates()
-    world = found.world(with_volcano_kinds(()), name)
+    world = found.world(with_volcano_kinds((), [conf]), name, [conf])
     build = partial(simulation_of, default_config(feature_gates=gates), gates, conf, name)
     return cast("VolcanoSimulation", found.prepared(build, world))

@@ -20,7 +20,7 @@ PODS = yaml.safe_load(DEPLOYMENT)["spec"]
         ("apps/v1", "Deploymnet", PODS, ("NotCreated", 'did you mean "Deployment"')),
         ("policy/v1beta1", "PodDisruptionBudget", {}, ("NotSimulated", "use policy/v1")),
         ("example.k8s.io/v1", "Widget", {}, ("NotSimulated", "example.k8s.io controller")),
-        ("topology.volcano.sh/v1alpha1", "HyperNode", {}, ("NotSimulated", "topology.volcano.sh controller")),
+        ("topology.volcano.sh/v1alpha1", "HyperNode", {}, ("NotSimulated", "lists network-topology-aware")),
         ("example.com/v1", "Certificate", {}, ("NotSimulated", "example.com controller")),
         ("v1", "Binding", {}, ("NotSimulated", "its v1 controller")),
         ("kyverno.io/v1", "ClusterPolicy", PODS, ("NotSimulated", "change or reject")),
