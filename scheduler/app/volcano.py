@@ -45,7 +45,7 @@ class VolcanoService:
             raise ValueError("the scheduler was assembled without a Volcano profile")
         self._settings = settings
         self._runner = runner
-        reporter = StatusReporter(with_backlog(handle), settings.name)
+        reporter = StatusReporter(with_backlog(handle), settings.name, lambda: runner.conf)
         runner.listeners += [reporter.publish, VolcanoMetrics(handle).observe]
         self._operator = None
         if settings.has_operator:

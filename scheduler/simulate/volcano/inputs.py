@@ -15,6 +15,7 @@ from scheduler.simulate.volcano.job_spec import read_job
 from scheduler.simulate.volcano.plugin_inputs import plugin_kinds, snapshot_findings, topology_findings
 from scheduler.simulate.world import key_of
 from scheduler.volcano.kinds import JOBS, WATCHES
+from scheduler.volcano.ownership import pod_schedulers, serves
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -48,7 +49,8 @@ def check_objects(manifests: Manifests, scheduler_name: str, confs: Sequence[Vol
         title = f"Job {'/'.join(key_of(item))}: " if kind is JOBS else ""
         try:
             if kind is JOBS:
-                if (name := _check_job(item)) != scheduler_name:
+                if not serves(scheduler_name, names := _check_job(item)):
+                    name = " and ".join(sorted(names))
                     message = f"Skipped {title}it names the scheduler {name}, not {scheduler_name}."
                     manifests.notes.append(message)
                     key = Identity(JOBS.resource.group, JOBS.resource.kind, *key_of(item))
@@ -60,13 +62,13 @@ def check_objects(manifests: Manifests, scheduler_name: str, confs: Sequence[Vol
     manifests.findings += [*topology_findings(manifests), *snapshot_findings(manifests, confs)]
 
 
-def _check_job(stored: Model) -> str:
-    """Build a Job's claims and one pod per task, and return its scheduler name. Raises DecodeError."""
+def _check_job(stored: Model) -> set[str]:
+    """Build a Job's claims and one pod per task, and return its pods' schedulers. Raises DecodeError."""
     job = read_job(stored)
     list(job_claims(job))
     for task in job.spec.tasks:
         next(task_pods(job, task, ""), None)
-    return job.spec.scheduler_name
+    return pod_schedulers(JOBS.read(stored))
 
 
 def trim_objects(objects: Iterable[Model], keep_whole: Sequence[Kind[Any]]) -> list[Model]:

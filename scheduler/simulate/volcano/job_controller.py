@@ -20,6 +20,7 @@ from scheduler.simulate.volcano.job_spec import read_job
 from scheduler.simulate.volcano.objects import objects_of, to_stored, with_identity
 from scheduler.simulate.world import key_of
 from scheduler.volcano.kinds import JOBS, POD_GROUPS, QUEUES
+from scheduler.volcano.ownership import pod_schedulers, serves
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Container, Iterator
@@ -62,7 +63,7 @@ class JobController:
         }
         for key, stored in objects_of(world, JOBS).items():
             job = read_job(stored)
-            if job.active and job.spec.scheduler_name == scheduler_name:
+            if job.active and serves(scheduler_name, pod_schedulers(JOBS.read(stored))):
                 self._jobs.append(job)
                 uid = job.metadata.uid
                 named_as_job = not uid or key in objects_of(world, POD_GROUPS)

@@ -22,11 +22,12 @@ from scheduler.simulate.simulation import Simulation
 from scheduler.simulate.volcano import report
 from scheduler.simulate.volcano.job_controller import JobController
 from scheduler.simulate.volcano.objects import (
-    apply_namespace_queues,
     group_bare_pods,
+    note_namespace_queues,
     objects_of,
     open_queues,
     to_stored,
+    vendor_findings,
     with_identity,
 )
 from scheduler.simulate.world import World, key_of
@@ -34,6 +35,7 @@ from scheduler.volcano.explain.explainer import GroupExplainer
 from scheduler.volcano.kinds import POD_GROUPS, QUEUES
 from scheduler.volcano.model.result import SessionResult
 from scheduler.volcano.model.task import job_key
+from scheduler.volcano.nominations import new_nomination
 from scheduler.volcano.runner import VolcanoRunner, runner_of
 
 if TYPE_CHECKING:
@@ -80,7 +82,7 @@ class VolcanoSimulation(Simulation):
         open_queues(world)
         self.jobs = JobController(world, name, self._created)
         group_bare_pods(world, name)
-        apply_namespace_queues(world)
+        note_namespace_queues(world)
         for kind in (QUEUES, POD_GROUPS):
             self._identify(world, objects_of(world, kind).values())
         self._members: dict[Key, None] = {key: None for key, pod in world.pods.items() if self._is_ours(pod)}
@@ -129,6 +131,8 @@ class VolcanoSimulation(Simulation):
             self.findings.append(Finding(FindingKind.UNSETTLED, f"schedulerName {self._name}", message))
         uncreated = list(self.jobs.uncreated(self.cluster))
         pods = [pod for pod in self.cluster.list(PODS) if not (is_terminal(pod) or is_terminating(pod))]
+        members = (pod for pod in pods if key_of(pod) in self._members)
+        self.findings += vendor_findings(self._conf, [*members, *(pod for pod, _ in uncreated)])
         self.volcano = GroupReport(
             groups=report.group_outcomes(self._last, [*pods, *(pod for pod, _ in uncreated)]),
             queues=GroupExplainer(self.scheduler, self.runner).queues().queues,
@@ -178,7 +182,10 @@ class VolcanoSimulation(Simulation):
         return unfinished or self._changes_seen != self.cluster.changes
 
     def _write_status(self) -> bool:
-        """Store the phases and nominations, which the next session reads. Return whether a phase changed."""
+        """Store the phases and nominations, which the next session reads.
+
+        Return whether a phase changed or a nomination was cleared.
+        """
         changed = False
         for job in self._last.jobs.values():
             meta = job.group.metadata
@@ -187,8 +194,9 @@ class VolcanoSimulation(Simulation):
                 self.cluster.put(to_stored(POD_GROUPS, replace(group, status=replace(group.status, phase=job.phase))))
                 changed = True
             for task in job.waiting:
-                if node := task.nominated_node:
+                if (node := new_nomination(job, task)) is not None:
                     self.cluster.patch_pod_status(meta.namespace, task.pod.name, task.pod.uid, nominated_node_name=node)
+                    changed = changed or not node
         return changed
 
     def _record_evictions(self) -> None:
@@ -214,7 +222,7 @@ class VolcanoSimulation(Simulation):
     def _group_new_pods(self, world: World) -> None:
         known = set(objects_of(world, POD_GROUPS))
         group_bare_pods(world, self._name)
-        apply_namespace_queues(world)
+        note_namespace_queues(world)
         self._identify(world, [group for key, group in objects_of(world, POD_GROUPS).items() if key not in known])
 
     def create_job_pods(self, *, before_enqueue: bool = False) -> bool:
