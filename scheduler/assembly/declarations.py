@@ -80,15 +80,22 @@ def rbac_rules(
     profiles: Iterable[Profile], watches: Iterable[Kind[Any]] = (), writes: Iterable[Permission] = ()
 ) -> list[dict[str, list[str]]]:
     """Return the ClusterRole rules for the declarations of all enabled plugins, and for `watches` and `writes`."""
-    verbs: dict[tuple[str, str], set[str]] = defaultdict(set)
+    verbs: dict[tuple[str, str, str], set[str]] = defaultdict(set)  # by group, resource, and object name if any
     plugins = [plugin for profile in profiles for plugin in profile.plugins.values()]
     for kind in chain(watches, *map(_declared, plugins)):
-        verbs[kind.resource.group, kind.resource.plural].update(("get", "list", "watch"))
+        verbs[kind.resource.group, kind.resource.plural, kind.only[1] if kind.only else ""].update(
+            ("get", "list", "watch")
+        )
     for kind in (kind for plugin in plugins for poll in plugin.polls for kind in poll.feed.lists):
-        verbs[kind.resource.group, kind.resource.plural].add("list")
+        verbs[kind.resource.group, kind.resource.plural, ""].add("list")
     for permission in chain(writes, *(plugin.writes for plugin in plugins)):
-        verbs[permission.group, permission.resource].update(permission.verbs)
+        verbs[permission.group, permission.resource, ""].update(permission.verbs)
     return [
-        {"apiGroups": [group], "resources": [resource], "verbs": sorted(verbs[group, resource])}
-        for group, resource in sorted(verbs)
+        {
+            "apiGroups": [group],
+            "resources": [resource],
+            **({"resourceNames": [name]} if name else {}),
+            "verbs": sorted(each),
+        }
+        for (group, resource, name), each in sorted(verbs.items())
     ]

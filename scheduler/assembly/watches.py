@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import copy
 import logging
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from scheduler.assembly.declarations import STANDARD, active_profiles, watched_kinds, watches_of
 from scheduler.cache.objects import NOT_LISTED
-from scheduler.client.kinds import CRD_FIX, resource_for_kind
+from scheduler.client.kinds import CRD_FIX, resource_for_kind, selection_for_kind
 from scheduler.framework.events import ActionType, ClusterEvent, EventResource, OfProfile
 from scheduler.framework.watched import Declarations
 
@@ -36,7 +37,8 @@ class Watches:
         self._store = scheduler.state.objects
         self._others = scheduler.handle.declarations if scheduler.handle is not None else Declarations()
         self._informers: dict[str, Informer[Any]] = {}
-        self._custom: set[str] = set()
+        self._custom: dict[str, tuple[str, str] | None] = {}
+        """The watched custom kinds, each with its `Kind.only`."""
 
     def start(self) -> None:
         """Create the informers. Startup waits for the standard kinds, as kube-scheduler's does."""
@@ -51,24 +53,31 @@ class Watches:
         return [*watched_kinds(active_profiles(self._scheduler)), *self._others.kinds()]
 
     def _wanted(self) -> dict[str, Kind[Any]]:
-        return {kind.key: kind for kind in self._declared()}
+        wanted: dict[str, Kind[Any]] = {}
+        for kind in self._declared():  # Declarations of different objects need the whole kind.
+            differs = kind.key in wanted and wanted[kind.key].only != kind.only
+            wanted[kind.key] = _whole(kind) if differs else kind
+        return wanted
 
     def _update(self) -> None:
         wanted = self._wanted()
         # Built-in kinds stay watched: a disabled VolumeBinding still waits for the claims of its last pods.
-        for key in self._custom - wanted.keys():
+        custom = {key: kind.only for key, kind in wanted.items() if kind.custom}
+        for key, _ in self._custom.items() - custom.items():
             self._source.remove(self._informers.pop(key).resource)
             self._store.set_error(key, f"{key} is no longer watched")
             for item in list(self._store.all(key)):
                 self._scheduler.state.remove_object(key, item.metadata.namespace, item.metadata.name)
-        self._custom = {key for key, kind in wanted.items() if kind.custom}
+        self._custom = custom
         for key, kind in wanted.items():
             if key not in self._informers:
                 self._add(kind, isolated=True)
         self._block_profiles()
 
     def _add(self, kind: Kind[Any], *, isolated: bool) -> None:
-        informer = self._source.informer(resource_for_kind(kind), optional=kind.optional, isolated=isolated)
+        informer = self._source.informer(
+            resource_for_kind(kind), selection=selection_for_kind(kind), optional=kind.optional, isolated=isolated
+        )
         self._informers[kind.key] = informer
         self._store.declared.add(kind.key)
 
@@ -105,3 +114,9 @@ class Watches:
             for kind in watches_of(plugin)
             if not kind.optional and kind.key in self._store.errors
         }
+
+
+def _whole(kind: Kind[Any]) -> Kind[Any]:
+    whole = copy.copy(kind)
+    whole.only = None
+    return whole

@@ -23,7 +23,7 @@ class ImmediateWriter(MemoryWriter):
     def bind_soon(self, namespace: str, name: str, uid: str, node: str, told: Callable[[bool], None]) -> bool:
         """Bind the pod now. After a refusal, the caller's `bind` gets the error."""
         try:
-            self._cluster.bind(namespace, name, uid, node)
+            self._bind(namespace, name, uid, node)
         except (BindConflictError, PodGoneError):
             return False
         told(True)

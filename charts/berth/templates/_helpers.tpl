@@ -139,8 +139,8 @@ leaderElection:
 {{- toJson $values }}
 {{- end }}
 
-{{/* A JSON object that maps each plugin in volcano.conf to its arguments. The conf may be a ConfigMap, as for --volcano-conf. */}}
-{{- define "berth.volcanoPlugins" -}}
+{{/* volcano.conf as JSON, or an empty object if Volcano is off. The value may be a ConfigMap, as for --volcano-conf. */}}
+{{- define "berth.volcanoConf" -}}
 {{- $volcano := include "berth.volcano" . | fromJson }}
 {{- $conf := ternary (default "" $volcano.conf) "" $volcano.enabled | fromYaml }}
 {{- if eq (toString $conf.kind) "ConfigMap" }}
@@ -151,8 +151,13 @@ leaderElection:
 {{- end }}
 {{- $conf = get $data "volcano-scheduler.conf" | default (get $data (toString $key)) | fromYaml }}
 {{- end }}
+{{- toJson $conf }}
+{{- end }}
+
+{{/* A JSON object that maps each plugin in volcano.conf to its arguments. */}}
+{{- define "berth.volcanoPlugins" -}}
 {{- $plugins := dict }}
-{{- range $conf.tiers }}
+{{- range (include "berth.volcanoConf" . | fromJson).tiers }}
 {{- range (default dict .).plugins }}
 {{- if kindIs "map" . }}{{ $_ := set $plugins (toString .name) (default dict .arguments) }}{{ end }}
 {{- end }}

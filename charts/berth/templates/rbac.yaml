@@ -91,7 +91,6 @@ rules:
     verbs: [patch]
   {{- end }}
   {{- end }}
-  {{- $volcanoPlugins := include "berth.volcanoPlugins" . | fromJson }}
   {{- if or $plugins.TargetLoadPacking $plugins.LoadVariationRiskBalancing }}
   # The measured load of nodes.
   - apiGroups: [metrics.k8s.io]
@@ -122,11 +121,34 @@ rules:
   - apiGroups: [""]
     resources: [resourcequotas]
     verbs: [get, list, watch]
+  {{- $volcanoPlugins := include "berth.volcanoPlugins" . | fromJson }}
   {{- if hasKey $volcanoPlugins "network-topology-aware" }}
   # The network's domains.
   - apiGroups: [topology.volcano.sh]
     resources: [hypernodes]
     verbs: [get, list, watch]
+  {{- end }}
+  {{- $share := default dict $volcanoPlugins.deviceshare }}
+  {{- $true := list "true" "True" "TRUE" "t" "T" "1" }}
+  {{- if has (toString (get $share "deviceshare.VGPUEnable")) $true }}
+  # The vGPU device plugin's configuration.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [{{ get $share "deviceshare.KnownGeometriesCMName" | default "volcano-vgpu-device-config" | quote }}]
+    verbs: [get, list, watch]
+  {{- if has (toString (get $share "deviceshare.NodeLockEnable")) $true }}
+  # The device plugin's lock is an annotation of the node.
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [patch]
+  {{- end }}
+  {{- end }}
+  {{- $metrics := default dict (include "berth.volcanoConf" . | fromJson).metrics }}
+  {{- if and (hasKey $volcanoPlugins "usage") (eq (toString $metrics.type) "prometheus_adaptor") }}
+  # The measured load of nodes, for the usage plugin.
+  - apiGroups: [custom.metrics.k8s.io]
+    resources: [nodes/node_cpu_usage_avg, nodes/node_memory_usage_avg]
+    verbs: [get]
   {{- end }}
   {{- if ne (toString $volcano.operator) "false" }}
   # The operator puts bare Pods in groups, using the annotations of their owners.

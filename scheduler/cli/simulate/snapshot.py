@@ -33,6 +33,7 @@ def save_snapshot(
 
     `objects` replaces the objects of `manifests`.
     """
+    from scheduler.simulate.inputs.declared import declared_name
     from scheduler.simulate.snapshot.annotation_filter import has_plugin_packages
     from scheduler.simulate.snapshot.archive import write_snapshot
     from scheduler.simulate.snapshot.described import FROZEN
@@ -62,7 +63,7 @@ def save_snapshot(
                 findings=findings,
                 keep_annotations=patterns,
                 described=_described(manifests, anonymize=namespace.anonymize),
-                declared_kinds=[] if namespace.anonymize else [kind.key for kind in manifests.declared_kinds],
+                declared_kinds=[] if namespace.anonymize else [*map(declared_name, manifests.declared_kinds)],
             )
         )
 

@@ -35,8 +35,13 @@ def extra_kinds(
 def nonstandard_kinds(profiles: Iterable[Profile]) -> list[Kind[Any]]:
     """Return the kinds that the profiles watch and that are not part of every input, each once."""
     standard = {kind.key for kind in (*STANDARD, *DEVICE_KINDS)}
-    found: dict[str, Kind[Any]] = {}
+    found: dict[object, Kind[Any]] = {}
     for kind in watched_kinds(profiles):
-        if kind.key not in standard and (kind.key not in found or not kind.optional):
-            found[kind.key] = kind
+        if kind.key not in standard and ((kind.key, kind.only) not in found or not kind.optional):
+            found[kind.key, kind.only] = kind
     return list(found.values())
+
+
+def declared_name(kind: Kind[Any]) -> str:
+    """Return a kind's name in snapshots and findings, followed by that of its object if only one is read."""
+    return f"{kind} {'/'.join(kind.only)}" if kind.only else str(kind)

@@ -13,6 +13,7 @@ from scheduler.assembly.errors import ManifestError
 from scheduler.simulate.inputs.decode_errors import explained
 from scheduler.simulate.inputs.device_checks import check_device_object
 from scheduler.simulate.inputs.device_versions import to_v1, with_written_paths
+from scheduler.simulate.inputs.history import mapping_at
 from scheduler.simulate.workloads import workload_of
 
 if TYPE_CHECKING:
@@ -26,7 +27,13 @@ if TYPE_CHECKING:
 def decode_declared(place: str, value: dict[str, Any], kinds: Sequence[Kind[Any]]) -> Model | None:
     """Decode and validate a document if its group and kind are declared. Raises ManifestError."""
     group, _, version = value["apiVersion"].rpartition("/")
-    versions = {k.resource.version: k for k in kinds if (k.resource.group, k.resource.kind) == (group, value["kind"])}
+    metadata = mapping_at(value, "metadata")
+    key = metadata.get("namespace") or "default", metadata.get("name")
+    versions = {
+        kind.resource.version: kind
+        for kind in kinds
+        if (kind.resource.group, kind.resource.kind) == (group, value["kind"]) and kind.only in (None, key)
+    }
     if not versions:
         return None
     if version not in versions:

@@ -140,8 +140,9 @@ async def read_kinds(kubeconfig: str, context: str, declared: Sequence[Kind[Any]
     async with Session(connection, qps=0) as session:
         for kind in declared:
             resource = kinds.resource_for_kind(kind)
+            only = kinds.selection_for_kind(kind) or kinds.Selection()
             try:
-                found += await list_objects(session, resource, unseen)
+                found += await list_objects(session, resource, unseen, fields=only.field, namespace=only.namespace)
             except READ_ERRORS as exc:
                 if kind.optional and isinstance(exc, ApiError) and exc.is_not_found:
                     continue  # The running scheduler sees no such objects either.
@@ -255,6 +256,7 @@ async def list_objects(
     fields: str = "",
     workloads: list[Workload] | None = None,
     required: bool = False,
+    namespace: str = "",
 ) -> list[Model]:
     """Return the objects that match a field selector. Those with pod templates are also appended to `workloads`.
 
@@ -269,7 +271,7 @@ async def list_objects(
     while True:
         query = f"?limit={limit}{selector}" + (f"&continue={quote(token, safe='')}" if token else "")
         try:
-            page = msgspec.json.decode(await session.request("GET", resource.path() + query), type=_Page)
+            page = msgspec.json.decode(await session.request("GET", resource.path(namespace) + query), type=_Page)
         except ApiError as exc:
             if exc.is_not_found and not required and (resource.kind in OPTIONAL or resource in READ_FOR_CREATION):
                 return []  # a server without this kind

@@ -64,7 +64,7 @@ class About(msgspec.Struct, frozen=True, rename="camel"):
     includes_eviction_rules: bool = False
     """False for older snapshots, which lack do-not-evict annotations and emptyDir and hostPath volumes."""
     declared_kinds: tuple[str, ...] | None = None
-    """The keys of the non-standard kinds that were read, even if they had no objects. None for older snapshots."""
+    """The names of the non-standard kinds that were read, even if they had no objects. None for older snapshots."""
 
 
 class _List(msgspec.Struct):

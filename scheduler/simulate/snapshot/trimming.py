@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Final, TypeAlias
 import msgspec
 from msgspec import inspect
 
+from scheduler.api import vgpu
 from scheduler.api.claims import BETA_CLASS, BIND_COMPLETED, BOUND_BY_CONTROLLER, SELECTED_NODE
 from scheduler.api.csi_migration import MIGRATED_PLUGINS
 from scheduler.api.eviction import EVICTION_ANNOTATIONS
@@ -35,6 +36,8 @@ ANNOTATIONS: Final = frozenset(
 _VOLCANO_ANNOTATIONS: Final = POD_ANNOTATIONS | {
     SCHEDULER_NAME,
     SLA_WAITING_TIME,
+    *vgpu.POD_ANNOTATIONS,
+    vgpu.REGISTER,
     "sla-waiting-time",
     "volcano.sh/nodegroup-resource-limits",
     *(f"volcano.sh/task-topology-{name}" for name in ("affinity", "anti-affinity", "task-order")),

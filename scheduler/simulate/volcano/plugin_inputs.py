@@ -11,7 +11,7 @@ from scheduler.api.meta import Model
 from scheduler.assembly.errors import ManifestError
 from scheduler.assembly.volcano_settings import volcano_profile
 from scheduler.simulate.findings import Finding, FindingKind
-from scheduler.simulate.inputs.declared import nonstandard_kinds
+from scheduler.simulate.inputs.declared import declared_name, nonstandard_kinds
 from scheduler.simulate.inputs.field_checks import field_problems
 from scheduler.simulate.volcano.job_spec import Job
 from scheduler.volcano.kinds import JOBS, POD_GROUPS
@@ -57,7 +57,7 @@ def snapshot_findings(manifests: Manifests, confs: Sequence[VolcanoConf]) -> Ite
     missing = [kind for kind in plugin_kinds(confs) if kind.resource.type not in present]
     readers = [name for name in _READ_ANNOTATIONS if any(conf.plugin(name) for conf in confs)]
     for source, about in manifests.snapshots.items():
-        lacks = [str(kind) for kind in missing if kind.key not in (about.declared_kinds or ())]
+        lacks = [declared_name(kind) for kind in missing if declared_name(kind) not in (about.declared_kinds or ())]
         if readers and (about.anonymized or (about.declared_kinds is None and about.omitted_annotations)):
             lacks.append(f"the annotations for {', '.join(readers)}")
         if lacks:
