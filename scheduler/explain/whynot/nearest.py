@@ -44,6 +44,7 @@ def things_missing(survey: Survey) -> npt.NDArray[np.float64]:
             distance += np.maximum(resources - 1, 0)
             weight -= survey.codes.get(name, 0) != 0
             weight += shares
+    weight[~survey.live] = 0  # An unused row can have a code but no obstacle, which would give -1.
     distance += weight / (1 + weight)
     distance[~survey.live | survey.fits] = np.inf
     return distance
