@@ -36,7 +36,7 @@ _TYPE_FIELDS = frozenset({"apiVersion", "kind"})
 UNSUPPORTED_PLUGINS: Final = frozenset(
     {"CrossNodePreemption", "LowRiskOverCommitment", "NetworkOverhead", "Peaks", "SySched", "TopologicalSort"}
 )
-"""The plugins of kubernetes-sigs/scheduler-plugins that Berth does not have."""
+"""The plugins of kubernetes-sigs/scheduler-plugins that Berth does not have. Only enabling one is an error."""
 
 
 def load_config(
@@ -122,10 +122,11 @@ def _plugin_name_errors(profiles: Collection[Profile], known: Collection[str]) -
                 if plugin.weight < 0:
                     errors.append(invalid(f"{path}.weight", plugin.weight, "must be non-negative"))
             for j, plugin in enumerate(plugin_set.disabled):
-                if plugin.name not in (ALL, _FORMER_SCORER):
+                if plugin.name not in (ALL, _FORMER_SCORER, *UNSUPPORTED_PLUGINS):
                     check(f"profiles[{i}].plugins.{point}.disabled[{j}].name", plugin.name, may_be_removed=True)
         for j, entry in enumerate(profile.plugin_config):
-            check(f"profiles[{i}].pluginConfig[{j}].name", entry.name, may_be_removed=True)
+            if entry.name not in UNSUPPORTED_PLUGINS:
+                check(f"profiles[{i}].pluginConfig[{j}].name", entry.name, may_be_removed=True)
     return errors
 
 

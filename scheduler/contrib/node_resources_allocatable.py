@@ -9,11 +9,13 @@ import numpy as np
 
 from scheduler import sdk
 from scheduler.contrib.scaling import min_max
+from scheduler.sdk.resources import is_scalar
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable
 
 _MAX_INT64: Final = 2**63 - 1
+_STANDARD: Final = ("cpu", "memory", "ephemeral-storage")
 
 
 class WeightedResource(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -71,7 +73,7 @@ class NodeResourcesAllocatable(sdk.ScorePlugin, sdk.ScoreExplainer):
         del cycle
         total = np.zeros(len(nodes), object)
         for name, weight in self._weights.items():
-            if name != "pods":  # The pod limit is not a scored resource.
+            if name in _STANDARD or is_scalar(name):  # Others, such as pods and storage, count as 0.
                 total += nodes.allocatable(name).astype(object) * weight
         return np.asarray(total // sum(self._weights.values()), np.int64) * self._sign
 

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 
 class PodState(sdk.ScorePlugin, sdk.ScoreExplainer):
-    """Scores a node's terminating pods minus its nominated pods."""
+    """Scores a node's terminating pods minus its nominated pods. As in the original, gated pods do not count."""
 
     name = "PodState"
     per_cycle = True
@@ -38,7 +38,7 @@ class PodState(sdk.ScorePlugin, sdk.ScoreExplainer):
             scores[table.rows[name]] = count
         for name in nominations.nodes():
             if name in table:
-                scores[table.rows[name]] -= len(nominations.on_node(name))
+                scores[table.rows[name]] -= sum(not pod.gates for pod in nominations.on_node(name))
         return scores[nodes.indices]
 
     def normalize(self, cycle: sdk.Cycle, scores: sdk.Scores) -> sdk.Scores:

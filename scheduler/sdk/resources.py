@@ -19,7 +19,7 @@ from scheduler.api.quantity import Quantity, QuantityError, milli_value
 from scheduler.api.quantity import parse as parse_quantity
 from scheduler.api.quantity import value as quantity_value
 from scheduler.api.quantity_display import exact_quantity
-from scheduler.api.resource_names import CPU, MEMORY, is_huge_pages, is_native, is_pod_level
+from scheduler.api.resource_names import CPU, MEMORY, is_huge_pages, is_native, is_pod_level, is_scalar
 
 if TYPE_CHECKING:
     from scheduler.api.meta import ResourceRequirements
@@ -35,6 +35,7 @@ __all__ = [
     "exact_quantity",
     "is_huge_pages",
     "is_native",
+    "is_scalar",
     "milli_value",
     "parse_quantity",
     "qos_class",

@@ -34,3 +34,13 @@ def test_invalid_arguments():
     errors = Args(resources=(WeightedResource("cpu", 0),), mode="Median").validate("args", FeatureGates())
     assert "resource weight of cpu should be a positive value, got :0" in str(errors[0])
     assert "args.mode" in str(errors[1])
+
+
+@pytest.mark.parametrize(
+    ("name", "counts"),
+    [("storage", False), ("pods", False), ("ephemeral-storage", True), ("hugepages-2Mi", True), ("a.io/gpu", True)],
+)
+def test_only_the_resources_that_kube_scheduler_tracks_count(name, counts):
+    cluster = state([node(f"n{amount}").capacity(**{name: amount}) for amount in "12"])
+    args = Args(resources=(WeightedResource(name, 1),))
+    assert scores(build(NodeResourcesAllocatable, cluster, args), cluster) == [100 * counts, 0]

@@ -1,5 +1,6 @@
 """What holds for all plugins of scheduler-plugins."""
 
+import json
 import subprocess
 import sys
 from importlib.metadata import EntryPoint
@@ -7,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from scheduler.cli.main import main
 from scheduler.config.errors import ConfigError
 from scheduler.config.features import FeatureGates
 from scheduler.config.load import UNSUPPORTED_PLUGINS, load_config
@@ -14,6 +16,8 @@ from scheduler.config.types import API_VERSION, KIND
 from scheduler.framework.registry import discover
 from scheduler.plugins.registry import IN_TREE
 from scheduler.sdk import simulate
+from tests.cli.runs import Run
+from tests.simulate.volcano.gangs import node, pod
 
 ROOT = Path(__file__).parents[2]
 
@@ -33,6 +37,20 @@ def test_the_other_plugins_are_refused_by_name_and_documented(name):
     with pytest.raises(ConfigError, match=f'plugin "{name}" of scheduler-plugins is not supported'):
         load_config(document, source="", known_plugins=IN_TREE, feature_gates=FeatureGates())
     assert name in (ROOT / "docs/scheduler-plugins.md").read_text(encoding="utf-8")
+
+
+@pytest.mark.parametrize("name", sorted(UNSUPPORTED_PLUGINS))
+def test_the_other_plugins_may_be_disabled_or_configured(name, tmp_path, capsys):
+    profile = {
+        "plugins": {point: {"disabled": [{"name": name}]} for point in ("multiPoint", "score")},
+        "pluginConfig": [{"name": name, "args": {"weightsName": "x"}}],
+    }
+    run = Run(tmp_path, capsys)
+    config = run.write("config.json", json.dumps({"apiVersion": API_VERSION, "kind": KIND, "profiles": [profile]}))
+    assert main(["config", "--config", config]) == 0
+    assert name in capsys.readouterr().out
+    objects = run.write("in.json", json.dumps([node(), pod("p", schedulerName="default-scheduler")]))
+    assert [each["node"] for each in run.decisions("--config", config, "-f", objects)] == ["n"]
 
 
 @pytest.mark.parametrize("name", ["Coscheduling", "NodeOrder"])

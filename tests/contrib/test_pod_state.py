@@ -39,3 +39,10 @@ def test_the_counts_follow_pods_and_nodes():
     assert scores(plugin, cluster) == [100, 0, 0]
     cluster.remove_node("a")
     assert scores(plugin, cluster) == [0, 0]
+
+
+def test_the_nomination_of_a_gated_pod_does_not_count():
+    cluster = state([node("a"), node("b"), node("c")])
+    cluster.nominations.add(info(pod("gated").set("spec.schedulingGates", [{"name": "x"}]), cluster), "a")
+    cluster.nominations.add(info(pod("ready"), cluster), "b")
+    assert scores(build(PodState, cluster), cluster) == [100, 0, 100]

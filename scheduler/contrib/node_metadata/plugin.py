@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import re
+import time
 from typing import TYPE_CHECKING, Final, Self
 
 import msgspec
@@ -10,6 +10,7 @@ import numpy as np
 
 from scheduler import sdk
 from scheduler.contrib.node_metadata.layout import Layout
+from scheduler.contrib.node_metadata.number import parse_number
 from scheduler.contrib.scaling import min_max
 
 if TYPE_CHECKING:
@@ -18,7 +19,8 @@ if TYPE_CHECKING:
 _INVALID: Final = -(2**63)
 """The raw score of a node whose value is missing or unreadable."""
 _RFC3339: Final = "2006-01-02T15:04:05Z07:00"
-_NUMBER: Final = re.compile(r"[+-]?([0-9]+\.?[0-9]*|\.[0-9]+)([eE][+-]?[0-9]+)?")
+_MAX_AGE: Final = 2**63 // 10**9
+"""The seconds, about 292 years, at which a Go duration saturates."""
 _STRATEGIES: Final = {"Number": ("Highest", "Lowest"), "Timestamp": ("Newest", "Oldest")}
 
 
@@ -49,10 +51,6 @@ class NodeMetadataArgs(sdk.PluginArgs, frozen=True):
         ):
             if value not in allowed:
                 errors.append(sdk.invalid(f"{path}.{field}", value, f"must be {' or '.join(allowed)}"))
-        try:
-            Layout(self.timestamp_format)
-        except ValueError as exc:
-            errors.append(sdk.invalid(f"{path}.timestampFormat", self.timestamp_format, str(exc)))
         return errors
 
 
@@ -68,7 +66,7 @@ class NodeMetadata(sdk.ScorePlugin, sdk.ScoreExplainer):
     def __init__(self, args: NodeMetadataArgs, handle: sdk.Handle) -> None:
         del handle
         self._args = args
-        self._read = Layout(args.timestamp_format).parse if args.metadata_type == "Timestamp" else _number
+        self._read = _time_reader(args.timestamp_format) if args.metadata_type == "Timestamp" else parse_number
         self._sign = 1 if args.scoring_strategy in ("Highest", "Newest") else -1
 
     def score(self, cycle: sdk.Cycle, nodes: sdk.NodeView) -> sdk.Scores:
@@ -113,11 +111,12 @@ class NodeMetadata(sdk.ScorePlugin, sdk.ScoreExplainer):
             return _INVALID
 
 
-def _number(text: str) -> int:
-    """Return a decimal number without its fraction. Raises ValueError."""
-    if not _NUMBER.fullmatch(text) or abs(float(text)) >= -_INVALID:
-        raise ValueError(f"{text!r} is not a number in range")
-    return int(float(text))
+def _time_reader(text: str) -> Callable[[str], int]:
+    """Return a parser whose times are at most `_MAX_AGE` from now. Times without a year keep their order instead."""
+    layout, now = Layout(text), int(time.time())
+    if not layout.has_year:
+        return layout.parse
+    return lambda value: min(max(layout.parse(value), now - _MAX_AGE), now + _MAX_AGE)
 
 
 def _normalize(scores: sdk.Scores) -> sdk.Scores:

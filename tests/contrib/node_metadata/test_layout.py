@@ -3,8 +3,10 @@
 import pytest
 
 from scheduler.contrib.node_metadata.layout import Layout
+from tests.contrib.recordings import differing, recorded
 
 RFC3339 = "2006-01-02T15:04:05Z07:00"
+TIMES = [line for line in recorded("go") if len(line) == 3]
 
 
 @pytest.mark.parametrize(
@@ -19,6 +21,8 @@ RFC3339 = "2006-01-02T15:04:05Z07:00"
         ("January 2, 2006 3:04:05PM", "January 2, 2006 10:04:05PM", 1136239445),
         ("20060102-150405", "20060102-220405", 1136239445),
         ("2006.01.02_15.04.05", "2006.01.02_22.04.05", 1136239445),
+        ("2006-01-02 15:04:05 -0700 MST", "2006-01-03 01:04:05 +0300 +03", 1136239445),
+        ("2006-002 15:04:05Z07:00:00", "2006-002 22:04:06+00:00:01", 1136239445),
         ("2006-01-02", "1970-01-02", 86400),
     ],
 )
@@ -30,3 +34,11 @@ def test_layouts(layout, text, seconds):
 def test_invalid_times(text):
     with pytest.raises(ValueError, match=r"does not match|day"):
         Layout(RFC3339).parse(text)
+
+
+def test_times_match_go():
+    assert not differing(lambda layout, text: Layout(layout).parse(text), TIMES)
+
+
+def test_the_recording_detects_a_changed_element():
+    assert differing(lambda layout, text: Layout(layout.replace("Z07", "-07")).parse(text), TIMES)

@@ -18,7 +18,10 @@ DAYS = [f"2026-01-0{day}T00:00:00Z" for day in (1, 2, 3)]
     [
         (NUMBER, ["100", "50", "0"], [100, 50, 1]),
         (replace(NUMBER, scoring_strategy="Lowest"), ["100", "50", "-0.9", None], [1, 50, 100, 0]),
-        (NUMBER, ["5", "5.9", "five", "1_0", "NaN", "1e30"], [1, 1, 0, 0, 0, 0]),
+        (NUMBER, ["5", "5.9", "five", "1__0", "NaN", "1e30"], [1, 1, 0, 0, 0, 0]),
+        (NUMBER, ["0", "5_0", "0x19p2", "0x19"], [1, 50, 100, 0]),
+        (TIME, [f"{year}-01-01T00:00:00Z" for year in ("0001", "1000", "8000", "9999")], [1, 1, 100, 100]),
+        (replace(TIME, timestamp_format="15:04"), ["01:00", "02:00"], [1, 100]),
         (NUMBER, [None, None], [0, 0]),
         (TIME, [*DAYS, "soon"], [1, 50, 100, 0]),
         (replace(TIME, scoring_strategy="Oldest"), DAYS, [100, 50, 1]),
@@ -39,7 +42,6 @@ def test_scores(args, values, expected):
         (replace(NUMBER, metadata_source="Taint"), "metadataSource"),
         (replace(NUMBER, metadata_type="Text"), "metadataType"),
         (replace(NUMBER, scoring_strategy="Newest"), "scoringStrategy"),
-        (replace(TIME, timestamp_format="2006-002"), "timestampFormat"),
     ],
 )
 def test_invalid_arguments(args, field):
