@@ -60,10 +60,10 @@ class DeviceShare(plugin.Predicate, plugin.NodeOrder, plugin.NodeLocal):
     def predicate(self, task: Task, cycle: Cycle) -> list[Rejection]:
         """Reject the nodes whose cards have no room for the pod, and those whose lock is stuck."""
         del task
-        if self._allocator is None or not (asks := self._allocator.asks(cycle.pod)):
+        if self._allocator is None:
             return []
         rejections = self._allocator.rejections(cycle.pod)
-        if not (self._stuck.any() and any(ask.handed_over for ask in asks)):
+        if not (self._stuck.any() and any(ask.handed_over for ask in self._allocator.asks(cycle.pod))):
             return rejections
         return [Rejection(_LOCKED, self._stuck), *rejections]
 

@@ -12,7 +12,7 @@ from scheduler.cycle.bind_check import BIND_ANNOTATIONS
 from scheduler.cycle.recheck import RecheckedReserve
 from scheduler.framework.group import OperationKind, Participant
 from scheduler.framework.status import unschedulable
-from scheduler.volcano.nodes.cards import Cards
+from scheduler.volcano.nodes.cards import Cards, card_key
 from scheduler.volcano.nodes.fit import Rejection
 from scheduler.volcano.vgpu.choice import Offer, allowed_cards, choose
 from scheduler.volcano.vgpu.ledger import CORES, EXCLUSIVE, MEMORY, SLOTS
@@ -68,10 +68,13 @@ class Allocator(RecheckedReserve, Cards, Participant):
         return asks_of(pod, self.ledger.names)
 
     def rejections(self, pod: PodInfo) -> list[Rejection]:
-        """Return the nodes whose cards cannot take a pod that asks for some, by what they lack."""
+        """Return the nodes whose cards cannot take a pod, by what they lack."""
         size, ledger = self._table.size, self.ledger
-        if self.config.error:
-            return [self._rejection(self.config.error, np.ones(size, np.bool_))]
+        if self._lacks_names(pod):
+            nodes = np.ones(size, np.bool_) if self.asks(pod) else self._mask(ledger.registrations)
+            return [self._rejection(self.config.error, nodes)]
+        if not self.asks(pod):
+            return []
         registered = ledger.counts[:size] > 0
         found = [
             self._rejection(
@@ -174,10 +177,14 @@ class Allocator(RecheckedReserve, Cards, Participant):
                 return f"vGPU card {ledger.registrations[row].cards[card].uuid} no longer has room for the pod"
         return ""
 
+    def _lacks_names(self, pod: PodInfo) -> bool:
+        """Return whether the pod has an extended resource while the ConfigMap, which could name it, is unreadable."""
+        return bool(self.config.error and card_key(pod))
+
     def _verdict(self, pod: PodInfo, row: int) -> bool | None:
         """Return whether the pod fits on a node, or None if that depends on the use of its cards."""
         if not self.asks(pod):
-            return True
+            return not (self._lacks_names(pod) and row in self.ledger.registrations)
         if self.config.error or row in self.ledger.refused:
             return False
         if not self.ledger.counts[row]:

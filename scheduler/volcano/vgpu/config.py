@@ -43,11 +43,14 @@ class _Document(msgspec.Struct):
     nvidia: _Nvidia
 
 
-CONFIG_MAPS: Final = Kind("v1", "ConfigMap", "configmaps", type=_ConfigMap)
+CONFIG_MAPS: Final = Kind("v1", "ConfigMap", "configmaps", optional=True, type=_ConfigMap)
 
 
 class DeviceConfig:
-    """Follows one ConfigMap. Without it, the defaults apply. While it is invalid, `error` is set and `names` stay."""
+    """Follows one ConfigMap. `names` are the last that were read, at first the defaults.
+
+    `error` is set while it is invalid or cannot be watched.
+    """
 
     def __init__(self, store: ObjectStore, namespace: str, name: str) -> None:
         self.kind = CONFIG_MAPS.named(namespace, name)
@@ -60,10 +63,12 @@ class DeviceConfig:
         """Read the ConfigMap if it may have changed."""
         if self._version == (version := self._store.version(CONFIG_MAPS.key)):
             return
-        self._version, self.error = version, ""
+        self._version, self.error = version, self._store.errors.get(CONFIG_MAPS.key, "")
         stored = self._store.get(CONFIG_MAPS.key, self._namespace, self._name)
+        if stored is None:
+            return
         try:
-            self.names = ResourceNames() if stored is None else _read_names(CONFIG_MAPS.read(stored))
+            self.names = _read_names(CONFIG_MAPS.read(stored))
         except (ValueError, ConfigError) as exc:
             self.error = f"ConfigMap {self._namespace}/{self._name} is invalid: {' '.join(str(exc).split())}"
             log.error("No vGPU is assigned: %s", self.error)

@@ -9,7 +9,8 @@ from __future__ import annotations
 import asyncio
 import logging
 import weakref
-from datetime import UTC, datetime
+from contextlib import asynccontextmanager
+from datetime import UTC, datetime, timedelta
 from typing import TYPE_CHECKING, Final
 
 from scheduler.api import vgpu
@@ -24,6 +25,8 @@ from scheduler.volcano.vgpu.allocator import Allocator
 from scheduler.volcano.vgpu.protocol import VENDOR
 
 if TYPE_CHECKING:
+    from collections.abc import AsyncIterator
+
     from scheduler.api.objects import Node
     from scheduler.framework.cycle import Cycle
     from scheduler.framework.handle import Handle
@@ -40,6 +43,9 @@ PATIENCE: Final = 30.0
 """Seconds for which binds wait for one lock. After that, and until it expires, the node gets no vGPU pods."""
 STUCK: Final = f"had a vGPU lock (annotation {vgpu.NODE_LOCK}) that the device plugin has not released"
 
+_GRACE: Final = 5.0
+"""Seconds for which the device plugin may still be serving a pod that is gone."""
+_FAILURES: Final = (ApiError, NotLeadingError, TransportError)
 _POLL: Final = 0.05
 _RELEASE_ATTEMPTS: Final = 5
 _LOCKS: Final = int(Change.NODE | Change.ANNOTATIONS)
@@ -55,8 +61,8 @@ class NodeLocks:
     def __init__(self, handle: Handle) -> None:
         self._handle = handle
         self._state = handle.state
-        self._own: dict[str, tuple[str, str]] = {}
-        """By node, the text of our latest lock, and the UID of the pod that was bound under it or ""."""
+        self._own: dict[str, str] = {}
+        """The texts of our unexpired locks, oldest first, each with its pod's UID, or "" once its bind has failed."""
         self._turns: weakref.WeakValueDictionary[str, asyncio.Lock] = weakref.WeakValueDictionary()
         self._locked: set[int] = set()
         self._position = -1
@@ -70,60 +76,78 @@ class NodeLocks:
                 node = table.objects[row]
                 locked = node is not None and vgpu.NODE_LOCK in node.metadata.annotations
                 (self._locked.add if locked else self._locked.discard)(row)
-            self._own = {name: own for name, own in self._own.items() if name in table}
         return [row for row in self._locked if (age := self._age(table.node(row))) is not None and age >= PATIENCE]
 
-    def turn(self, node: str) -> asyncio.Lock:
-        """Return the mutex that this process holds from `acquire` until the bind has ended."""
-        return self._turns.setdefault(node, asyncio.Lock())
+    @asynccontextmanager
+    async def held(self, node: str, uid: str) -> AsyncIterator[None]:
+        """Lock a node for a pod's bind. The lock is left to the device plugin, unless the block raises an error.
 
-    async def acquire(self, name: str) -> None:
-        """Wait for a node's lock and take it. Raises LockError and the errors of `ObjectWriter`."""
+        Raises LockError.
+        """
+        async with self._turns.setdefault(node, asyncio.Lock()):
+            text = await self._acquire(node, uid)
+        try:
+            yield
+        except Exception:
+            await self._release(node, text)
+            raise
+
+    async def _acquire(self, name: str, uid: str) -> str:
         table, clock = self._state.nodes, self._handle.clock
-        deadline, rejected = clock() + 2 * PATIENCE, None
+        deadline, rejected, problem = clock() + 2 * PATIENCE, None, "it was deleted"
         while (row := table.rows.get(name)) is not None:
             node = table.node(row)
             age, version = self._age(node), node.metadata.resource_version
             if (age is not None and age >= PATIENCE) or clock() >= deadline:
-                raise LockError(f"it {STUCK}" if age is not None else "it kept changing")
+                problem = f"it {STUCK}" if age is not None else "it kept changing"
+                break
             if age is None and version != rejected:
-                # Microseconds tell our lock from another of the same second. Go's RFC 3339 parser accepts them.
-                text = datetime.fromtimestamp(clock(), UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
-                self._own[name] = text, ""
-                if await self._write(name, version, text):
-                    return
-                rejected = version
+                text, rejected = self._new_lock(uid), version
+                try:
+                    if await self._write(name, version, text):
+                        return text
+                except _FAILURES as exc:
+                    await self._release(name, text)  # The write may have succeeded.
+                    problem = str(exc)
+                    break
             await asyncio.sleep(_POLL)
-        raise LockError("it was deleted")
+        raise LockError(f'cannot lock node "{name}": {problem}')
 
-    def hand_over(self, node: str, uid: str) -> None:
-        """Leave our lock to the device plugin, for as long as the bound pod exists."""
-        if node in self._own:
-            self._own[node] = self._own[node][0], uid
+    def _new_lock(self, uid: str) -> str:
+        """Return the text of a lock. Its microseconds make it unique, and Go's RFC 3339 parser accepts them."""
+        now = self._handle.clock()
+        while self._own and now - parse_time(oldest := next(iter(self._own))) > EXPIRY:
+            del self._own[oldest]
+        moment = datetime.fromtimestamp(now, UTC)
+        while (text := moment.strftime("%Y-%m-%dT%H:%M:%S.%fZ")) in self._own:
+            moment += timedelta(microseconds=1)
+        self._own[text] = uid
+        return text
 
-    async def release(self, name: str) -> None:
-        """Remove our lock, if the node has it and no pod was bound under it. A failure is logged."""
-        text, uid = self._own.get(name, ("", ""))
+    async def _release(self, name: str, text: str) -> None:
+        """Remove a lock of ours, if the node has it. If that fails, our next bind takes the lock over."""
+        self._own[text] = ""
         try:
-            for _ in range(_RELEASE_ATTEMPTS if text and not uid else 0):
+            for _ in range(_RELEASE_ATTEMPTS):
                 meta = (await self._handle.writer.get(NODES, "", name) or {}).get("metadata", {})
                 ours = (meta.get("annotations") or {}).get(vgpu.NODE_LOCK) == text
                 if not ours or await self._write(name, meta["resourceVersion"], None):
                     return
-        except (ApiError, NotLeadingError, TransportError) as exc:
+        except _FAILURES as exc:
             log.warning("Cannot release the vGPU lock of node %s: %s", name, exc)
 
     def _age(self, node: Node) -> float | None:
         """Return the age in seconds of the lock that keeps us from a node, or None if there is none."""
         text = node.metadata.annotations.get(vgpu.NODE_LOCK)
-        own, uid = self._own.get(node.metadata.name, (None, ""))
-        if text is None or (text == own and self._state.pods.get(uid) is None):
-            return None  # No device plugin releases the lock of a pod that was never bound, or is gone.
+        if text is None or (uid := self._own.get(text)) == "":
+            return None
         try:
             age = self._handle.clock() - parse_time(text)
         except ValueError:
             return PATIENCE
-        return None if age > EXPIRY else abs(age)
+        # No device plugin releases the lock of a pod that was deleted before the kubelet saw it.
+        orphaned = uid is not None and age >= _GRACE and self._state.pods.get(uid) is None
+        return None if orphaned or age > EXPIRY else abs(age)
 
     async def _write(self, name: str, version: str, text: str | None) -> bool:
         """Set or remove a lock. Return False if the node has changed."""
@@ -155,14 +179,9 @@ class LockingAllocator(Allocator, BindPlugin):
         locks, pod = self.locks, cycle.pod
         if locks is None or VENDOR not in cycle.data.get(BIND_ANNOTATIONS, {}).get(vgpu.TO_ALLOCATE, ""):
             return SKIP
-        async with locks.turn(node):
-            step = f'cannot lock node "{node}": '
-            try:
-                await locks.acquire(node)
-                step = ""
+        try:
+            async with locks.held(node, pod.uid):
                 await self._handle.binder.bind(pod.namespace, pod.name, pod.uid, node)
-            except Exception as exc:
-                await locks.release(node)
-                return error(f"{step}{exc}")
-            locks.hand_over(node, pod.uid)
+        except Exception as exc:
+            return error(str(exc))
         return None
