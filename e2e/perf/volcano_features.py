@@ -38,9 +38,9 @@ if TYPE_CHECKING:
 Object = dict[str, Any]
 NODES = {"topology": 5000, "vgpu": 1000}
 PLUGINS = {
-    "topology": "  - name: network-topology-aware\n",
-    "vgpu": "  - name: deviceshare\n    arguments: {deviceshare.VGPUEnable: true, deviceshare.SchedulePolicy: binpack,"
-    " deviceshare.ScheduleWeight: 10}\n",
+    "topology": "      - name: network-topology-aware\n",
+    "vgpu": "      - name: deviceshare\n        arguments: {deviceshare.VGPUEnable: true,"
+    " deviceshare.SchedulePolicy: binpack, deviceshare.ScheduleWeight: 10}\n",
 }
 GANG = 64
 TIER_NODES = {1: 20, 2: 200, 3: 1000}
