@@ -10,6 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from scheduler.volcano.model.task import ALLOCATED_STATUSES, TaskStatus
+from scheduler.volcano.nodes.cards import card_key
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Hashable, Mapping, Sequence
@@ -59,12 +60,14 @@ class BlockedJobs:
     """The blocked jobs of one conf, least recently diagnosed first."""
 
     def __init__(self, conf: VolcanoConf) -> None:
-        self._evicts = not {"preempt", "reclaim"}.isdisjoint(conf.actions)
+        self._evicts = not {"preempt", "reclaim", "gangpreempt", "gangreclaim"}.isdisjoint(conf.actions)
         self._by_job = conf.plugin("sla") is not None
         self._by_namespace = conf.plugin("resourcequota") is not None
-        # A repeated action, and an eviction under nodegroup, read the fit errors that a skipped turn does not leave.
+        # A repeated action, and an eviction under these plugins, read the fit errors that a skipped turn lacks.
         repeats = len(set(conf.actions)) < len(conf.actions)
-        self._enabled = not repeats and not (self._evicts and conf.plugin("nodegroup"))
+        strategy = conf.plugin("resource-strategy-fit")
+        reserves = strategy is not None and strategy.arguments.get("proportional", {}).get("enable")
+        self._enabled = not repeats and not (self._evicts and (conf.plugin("nodegroup") or reserves))
         self._demands: weakref.WeakValueDictionary[Hashable, Demand] = weakref.WeakValueDictionary()
         self._blocked: dict[str, Blocked] = {}
         self._generation = 0
@@ -111,13 +114,13 @@ class BlockedJobs:
         alike: dict[Hashable, list[Task]] = {}
         for task in tasks:
             pod = task.pod
-            kind = tuple(pod.usage.requests.items()), _nodes_key(pod), task.priority, pod.priority
+            kind = tuple(pod.usage.requests.items()), nodes_key(pod), task.priority, pod.priority, card_key(pod)
             alike.setdefault((*kind, pod.preemption_policy), []).append(task)
         key = self._key(job), frozenset((kind, len(same)) for kind, same in alike.items())
         self._blocked[job.key] = Blocked(
             job=job,
             demand=self._demands.setdefault(key, Demand()),
-            needs=[Need(same[0], len(same), _nodes_key(same[0].pod)) for same in alike.values()],
+            needs=[Need(same[0], len(same), nodes_key(same[0].pod)) for same in alike.values()],
             result=result,
             events=events,
             revision=job.revision,
@@ -134,7 +137,7 @@ class BlockedJobs:
 
     def _key(self, job: Job) -> Hashable:
         """Return everything about a job, except for its pending tasks, that a plugin's answer depends on."""
-        if self._by_job or (self._evicts and job.count(*ALLOCATED_STATUSES)):
+        if self._by_job or job.sub_groups is not None or (self._evicts and job.count(*ALLOCATED_STATUSES)):
             return job.key
         if job.is_pending():
             minimum = frozenset((job.group.spec.min_resources or {}).items())
@@ -147,7 +150,8 @@ def _inputs(job: Job) -> tuple[int, str, int]:
     return job.revision, job.phase, job.priority
 
 
-def _nodes_key(pod: PodInfo) -> bytes:
+def nodes_key(pod: PodInfo) -> bytes:
+    """Return a key that is equal for pods with the same node affinity and tolerations."""
     spec = pod.shape.pod.spec
     return msgspec.msgpack.encode((spec.node_selector, spec.affinity and spec.affinity.node_affinity, spec.tolerations))
 

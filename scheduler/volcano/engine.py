@@ -15,6 +15,7 @@ from scheduler.cycle.group.transaction import Workspace
 from scheduler.volcano.actions.allocate import allocate
 from scheduler.volcano.actions.backfill import backfill
 from scheduler.volcano.actions.enqueue import enqueue, pending_groups
+from scheduler.volcano.actions.gang_eviction import gangpreempt, gangreclaim
 from scheduler.volcano.actions.preempt import preempt
 from scheduler.volcano.actions.reclaim import reclaim
 from scheduler.volcano.blocked import BlockedJobs
@@ -40,7 +41,9 @@ if TYPE_CHECKING:
     from scheduler.volcano.model.job import Job
     from scheduler.volcano.model.result import SessionResult
 
-ACTIONS: Final = {action.__name__: action for action in (enqueue, allocate, backfill, preempt, reclaim)}
+ACTIONS: Final = {
+    action.__name__: action for action in (enqueue, allocate, backfill, preempt, reclaim, gangpreempt, gangreclaim)
+}
 
 _GROUPING_TIME: Final = 5.0
 """Seconds that a controller gets to give a new pod a group, before a status write could conflict with its update."""
@@ -73,7 +76,8 @@ class Engine:
         """Return the versions of everything that decides whether a waiting job fits."""
         state = self._handle.state
         limits = [state.objects.version(kind.key) for kind in (RESOURCE_QUOTAS, DISRUPTION_BUDGETS)]
-        return [self.cache.version, *filter_inputs(state, self.profile), *limits]
+        polls = [poll.version for plugin in self.profile.plugins.values() for poll in plugin.polls]
+        return [self.cache.version, *filter_inputs(state, self.profile), *limits, *polls]
 
     def run_session(
         self,

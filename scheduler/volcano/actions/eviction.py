@@ -7,8 +7,11 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 
 from scheduler.concurrency.suspension import checkpoint
+from scheduler.config.volcano.catalog import NETWORK_TOPOLOGY
 from scheduler.volcano.actions.turns import by_queue
+from scheduler.volcano.model.result import Hold
 from scheduler.volcano.model.task import ALLOCATED_STATUSES, TaskStatus
+from scheduler.volcano.nodes.cards import card_key
 from scheduler.volcano.nodes.fit import Fit
 from scheduler.volcano.session.statement import Statement
 
@@ -42,6 +45,17 @@ def worth_trying(session: Session, task: Task) -> Mask:
     return (earlier if isinstance(earlier, Fit) else session.nodes.fit()).resolvable
 
 
+def evictable_tasks(session: Session, jobs: Iterable[Job], statuses: Sequence[TaskStatus]) -> Iterator[Task]:
+    """Yield the preemptable tasks of this scheduler that have one of the statuses, on a node that exists."""
+    rows, name = session.state.nodes.rows, session.nodes.profile.name
+    for job in jobs:
+        checkpoint()
+        for status in () if job.error else statuses:
+            for task in job.with_status(status):
+                if task.preemptable and task.pod.scheduler_name == name and task.node in rows:
+                    yield task
+
+
 class VictimPool:
     """The evictable tasks of some jobs, by node. `select` narrows a node's tasks to a given task's victims.
 
@@ -58,13 +72,8 @@ class VictimPool:
         self._session, self._statuses, self._select = session, statuses, select
         self._by_row: dict[int, list[Task]] = {}
         self._hopeless: dict[object, Mask] = {}
-        rows, name = session.state.nodes.rows, session.nodes.profile.name
-        for job in jobs:
-            checkpoint()
-            for status in () if job.error else statuses:
-                for task in job.with_status(status):
-                    if task.preemptable and task.pod.scheduler_name == name and task.node in rows:
-                        self._by_row.setdefault(rows[task.node], []).append(task)
+        for task in evictable_tasks(session, jobs, statuses):
+            self._by_row.setdefault(session.state.nodes.rows[task.node], []).append(task)
         for tasks in self._by_row.values():
             # Plugins with a budget take the first candidates. Volcano's order is random; ours spares important pods.
             tasks.sort(
@@ -81,7 +90,14 @@ class VictimPool:
         """Return the nodes known to lack enough victims for tasks that the plugins cannot tell from this one."""
         job = self._session.jobs[task.job]
         placed = job.count(*ALLOCATED_STATUSES, TaskStatus.PIPELINED)
-        key = job.key if placed else "", job.priority, task.priority, task.pod.priority, task.request
+        key = (
+            job.key if placed else "",
+            job.priority,
+            task.priority,
+            task.pod.priority,
+            task.request,
+            card_key(task.pod),
+        )
         if key not in self._hopeless:
             self._hopeless[key] = np.zeros_like(self.occupied)
         return self._hopeless[key]
@@ -104,7 +120,15 @@ def _search_inputs(session: Session, task: Task) -> object:
     pod, earlier = task.pod, session.notes[task.job].fit_errors.get(task)
     if pod.shape.volumes is not None or pod.nominated_node_name or isinstance(earlier, Fit):
         return task
-    return pod.shape, task.role, task.priority, pod.priority, pod.preemption_policy
+    return pod.shape, task.role, task.priority, pod.priority, pod.preemption_policy, card_key(pod)
+
+
+def _breaks_topology(session: Session, job: Job) -> bool:
+    """Return whether allocate could not use the room that evictions would make for a job, and record that."""
+    if session.tiers.network is None or session.tiers.network.keeps_limits(job):
+        return False
+    message = "reclaim would free nodes that are too far apart for the network topology, which gangreclaim considers"
+    return session.held(job, Hold(message, limit="reclaim", plugin=NETWORK_TOPOLOGY, stage="reclaim"))
 
 
 def evict_for(session: Session, job: Job, pool: VictimPool, place: Callable[[Statement, Task], bool]) -> None:
@@ -123,7 +147,7 @@ def evict_for(session: Session, job: Job, pool: VictimPool, place: Callable[[Sta
                 failed.clear()
             else:
                 failed.add(inputs)
-        if session.tiers.job_pipelined(job):
+        if session.tiers.job_pipelined(job) and not (placed and _breaks_topology(session, job)):
             statement.commit()
     if placed:
         pool.invalidate()

@@ -51,4 +51,5 @@ class ReplicaSearch:
         ):
             return False
         self.ranking.replace(self._row, self._before, tiers.usage_scores(search.cycle, self._row))
+        self.ranking = search.rescore(self.ranking)
         return True

@@ -8,17 +8,34 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from scheduler.framework import names
+from scheduler.volcano.actions.replicas import replica_key
 from scheduler.volcano.actions.search import NodeSearch
+from scheduler.volcano.blocked import Need, nodes_key
+from scheduler.volcano.nodes.cards import card_key
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Sequence
 
-    from scheduler.volcano.blocked import Demand, Need
+    import numpy as np
+    import numpy.typing as npt
+
+    from scheduler.volcano.blocked import Demand
     from scheduler.volcano.model.job import Job
+    from scheduler.volcano.model.task import Task
     from scheduler.volcano.nodes.fit import Mask
     from scheduler.volcano.session.session import Session
 
 _STATIC: Final = (names.NODE_UNSCHEDULABLE, names.NODE_AFFINITY, names.TAINT_TOLERATION)
+
+
+def needs_of(tasks: Iterable[Task]) -> list[Need]:
+    """Group tasks that are replicas of each other."""
+    alike: dict[object, list[Task]] = {}
+    for task in tasks:
+        pod = task.pod
+        kind = (pod.shape.body, id(pod.usage), pod.priority, card_key(pod)) if replica_key(pod) else task
+        alike.setdefault(kind, []).append(task)
+    return [Need(same[0], len(same), nodes_key(same[0].pod)) for same in alike.values()]
 
 
 class Screen:
@@ -73,6 +90,7 @@ class Room:
         self._session = session
         self._masks: dict[bytes, Mask] = {}
         self._slots: dict[object, float] = {}
+        self._per_node: tuple[object, npt.NDArray[np.float64]] | None = None
         self._log_end = -1
 
     def nodes(self, need: Need) -> Mask:
@@ -102,8 +120,16 @@ class Room:
         if self._log_end != nodes.table.log.end:
             self._log_end = nodes.table.log.end
             self._slots.clear()
-        key = tuple(pod.usage.requests.items()), pod.priority, need.nodes
+        key = tuple(pod.usage.requests.items()), pod.priority, need.nodes, card_key(pod)
         if key not in self._slots:
-            slots = nodes.slots(pod)
-            self._slots[key] = float(slots[self.nodes(need)].sum()) if slots.any() else 0.0
+            self._slots[key] = float(self.per_node(need).sum())
         return self._slots[key]
+
+    def per_node(self, need: Need) -> npt.NDArray[np.float64]:
+        """Return how many such tasks each node can take at most, without evictions."""
+        nodes, pod = self._session.nodes, need.task.pod
+        key = nodes.table.log.end, pod.usage.requests, pod.priority, need.nodes, card_key(pod)
+        if self._per_node is None or self._per_node[0] != key:
+            slots = nodes.slots(pod)
+            self._per_node = key, slots * self.nodes(need) if slots.any() else slots
+        return self._per_node[1]

@@ -62,6 +62,16 @@ class NodeSearch:
         self.cycle.feasible = None  # the cycle is kept until the pod is bound
         return Ranking(rows, scores)
 
+    def rescore(self, ranking: Ranking) -> Ranking:
+        """Return a replica's ranking with this task's scores from the plugins that are not node-local."""
+        self.cycle.feasible = ranking.rows
+        renewed = self._session.tiers.global_scores(self.task, self.cycle)
+        self.cycle.feasible = None
+        if not renewed:
+            return ranking
+        scores = {**ranking.scores, **renewed}
+        return Ranking(ranking.rows, {name: part for name, part in scores.items() if part is not None})
+
     def is_node_local(self, rows: Rows) -> bool:
         """Return whether placing a replica on one of these nodes leaves the results for the others unchanged."""
         self.cycle.feasible = rows

@@ -84,7 +84,7 @@ class Outcome:
     def verdict(self) -> str:
         """Return Scheduled, Admitted, Pipelined or Unschedulable."""
         job, result = self.job, self._result
-        ready = self._ready >= self._needed and (self._binding or job.roles_ready())
+        ready = self._ready >= self._needed and (self._binding or job.parts_ready())
         if ready or (job.phase == COMPLETED and not self.pending):
             return SCHEDULED
         if result is None or job.error or any(hold.reason == INVALID_HIERARCHY for hold in self.holds):

@@ -7,12 +7,11 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from scheduler.api.resource_names import CPU, PODS
 from scheduler.api.volcano import COMPLETED, ROOT_QUEUE, RUNNING, UNKNOWN
 from scheduler.config.volcano.types import Switch
 from scheduler.explain.views import QueueView
 from scheduler.volcano.model.job import NO_GROUP
-from scheduler.volcano.model.resource import Resource, scale_of
+from scheduler.volcano.model.resource import Resource, api_amounts
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -22,16 +21,9 @@ if TYPE_CHECKING:
     from scheduler.volcano.runner import VolcanoRunner
 
 MAX_NAMES: Final = 100
-_UNLIMITED: Final = 2**62
 
 
-def amounts(resource: Resource) -> dict[str, int]:
-    """Convert to the API's units, without `pods` and without zero or unlimited amounts."""
-    return {
-        name: round(amount if name == CPU else amount / scale_of(name))
-        for name, amount in resource.items()
-        if name != PODS and 0 < amount < _UNLIMITED
-    }
+amounts = api_amounts
 
 
 def lineage(result: SessionResult, name: str) -> list[str]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections import Counter
 from typing import TYPE_CHECKING, Final
 
@@ -10,17 +11,17 @@ from scheduler.api.resource_names import EPHEMERAL_STORAGE
 from scheduler.api.times import parse_time
 from scheduler.api.volcano import DEFAULT_QUEUE, INQUEUE, PENDING, RUNNING, PodGroup
 from scheduler.volcano.model.resource import EMPTY, MAX_AMOUNT, Resource
+from scheduler.volcano.model.subgroups import READY_STATUSES, SubGroup, SubGroups, counts_as_ready
 from scheduler.volcano.model.task import ALLOCATED_STATUSES, TaskStatus
 
 if TYPE_CHECKING:
-    from collections.abc import Collection
+    from collections.abc import Collection, Iterable
 
+    from scheduler.api.hypernodes import NetworkTopology
     from scheduler.volcano.model.task import Task
 
 NO_GROUP: Final = PodGroup()
 """The `group` of a job whose PodGroup does not exist. Such a job is in no session."""
-
-_READY: Final = frozenset({*ALLOCATED_STATUSES, TaskStatus.SUCCEEDED})
 
 
 class _Total:
@@ -44,6 +45,14 @@ class _Total:
         return self._value
 
 
+def requests_of(tasks: Iterable[Task]) -> Resource:
+    """Return the sum of the tasks' requests."""
+    total = _Total()
+    for task in tasks:
+        total.add(task.request, 1)
+    return total.value()
+
+
 class Job:
     """A gang. It outlives sessions, which undo their changes to it.
 
@@ -63,6 +72,9 @@ class Job:
         self._by_status: dict[TaskStatus, dict[str, Task]] = {}
         self._ready_roles: Counter[str] = Counter()
         self.pending_best_effort = 0
+        self.sub_groups: SubGroups | None = None
+        """None unless the group has sub-group policies or a network topology."""
+        self.group = NO_GROUP
         self.set_group(NO_GROUP)
 
     @property
@@ -78,7 +90,14 @@ class Job:
     @property
     def has_topology(self) -> bool:
         """Whether the group or one of its sub-groups has a network topology."""
-        return self.group.spec.network_topology is not None
+        return bool(self.topologies())
+
+    def topologies(self) -> list[NetworkTopology]:
+        """Return the distinct network topologies of the group and of its sub-groups."""
+        if self.sub_groups is None:
+            return []
+        found = dict.fromkeys([self.sub_groups.topology, *(each.topology for each in self.sub_groups)])
+        return [topology for topology in found if topology is not None]
 
     def touch(self) -> None:
         """Note a change."""
@@ -88,7 +107,7 @@ class Job:
     def set_group(self, group: PodGroup) -> None:
         """Read the PodGroup. If it cannot be scheduled as written, `error` says why."""
         spec, created = group.spec, group.metadata.creation_timestamp
-        self.group = group
+        same_spec, self.group = spec == self.group.spec, group
         self.queue = spec.queue or DEFAULT_QUEUE
         self.phase = group.status.phase or PENDING
         self.min_member = spec.min_member
@@ -98,6 +117,8 @@ class Job:
         self.min_resources: Resource | None = None
         self.error = ""
         try:
+            if not same_spec or self.sub_groups is None:
+                self._divide()
             self.created = parse_time(created) if created else 0.0
             for text in (spec.min_resources or {}).values():
                 parse(text)  # resourcequota also reads the names that `Resource` leaves out
@@ -110,15 +131,13 @@ class Job:
             self.min_resources, self.error = None, f"spec.minResources is out of range for {', '.join(huge)}"
         if min([spec.min_member, *spec.min_task_member.values()]) < 0:
             self.error = "spec.minMember and spec.minTaskMember must not be negative"
-        if spec.sub_group_policy:
-            self.error = "Berth does not support spec.subGroupPolicy"
-        if spec.network_topology is not None:
-            self.error = "Berth does not support spec.networkTopology"
 
     def add(self, task: Task) -> None:
         """Add a task that is not in the job."""
         self.tasks[task.uid] = task
         self.schedulers[task.pod.scheduler_name] += 1
+        if self.sub_groups is not None:
+            self.sub_groups.add(task)
         self._account(task, 1)
 
     def remove(self, task: Task) -> None:
@@ -126,6 +145,8 @@ class Job:
         del self.tasks[task.uid]
         self.schedulers[task.pod.scheduler_name] -= 1
         self._account(task, -1)
+        if self.sub_groups is not None:
+            self.sub_groups.remove(task)
 
     def move(self, task: Task, status: TaskStatus, node: str) -> None:
         """Change a task's status and node."""
@@ -202,7 +223,20 @@ class Job:
         """Return whether some members hold resources while the gang still needs pending ones."""
         if TaskStatus.PENDING not in self._by_status or not self.count(*ALLOCATED_STATUSES):
             return False
-        return self.ready_count < self.min_member or not self.roles_ready()
+        return self.ready_count < self.min_member or not self.parts_ready()
+
+    def parts_ready(self) -> bool:
+        """Return whether every role is ready, and minSubGroups is met."""
+        return self.roles_ready() and (self.sub_groups is None or self.sub_groups.suffice(SubGroup.is_ready))
+
+    def parts_pipelined(self) -> bool:
+        """Like `parts_ready`, also counting pipelined tasks."""
+        return self.roles_pipelined() and (self.sub_groups is None or self.sub_groups.suffice(SubGroup.is_pipelined))
+
+    def role_surplus(self, role: str) -> float:
+        """Return how many ready tasks a role has above its minTaskMember, or infinity if it has no minimum."""
+        least = self._role_minimums.get(role)
+        return math.inf if least is None else self._ready_roles[role] - least
 
     def role_ready(self, role: str) -> bool:
         """Return whether a role's minTaskMember is met. Pending BestEffort tasks count."""
@@ -227,10 +261,19 @@ class Job:
             return resource
         return Resource({name: max(amount - gated.get(name), 0.0) for name, amount in resource.items()})
 
+    def _divide(self) -> None:
+        """Build the sub-groups from the spec. Raises ValueError, and leaves none."""
+        spec, self.sub_groups = self.group.spec, None
+        if spec.sub_group_policy or spec.network_topology is not None:
+            self.sub_groups = SubGroups(spec)
+            for task in self.tasks.values():
+                self.sub_groups.add(task)
+                self.sub_groups.account(task, 1)
+
     def _roles_met_with(self, *statuses: TaskStatus) -> bool:
         if self.roles_ready():
             return True
-        extra = Counter(t.role for status in statuses for t in self.with_status(status) if not _counts_as_ready(t))
+        extra = Counter(t.role for status in statuses for t in self.with_status(status) if not counts_as_ready(t))
         return all(self._ready_roles[role] + extra[role] >= least for role, least in self._role_minimums.items())
 
     def _account(self, task: Task, sign: int) -> None:
@@ -242,9 +285,11 @@ class Job:
             del self._by_status[status]
         else:
             del self._by_status[status][task.uid]
-        if _counts_as_ready(task):
+        if self.sub_groups is not None:
+            self.sub_groups.account(task, sign)
+        if counts_as_ready(task):
             self._ready_roles[task.role] += sign
-        if status in _READY:
+        if status in READY_STATUSES:
             self.ready_count += sign
         if status is TaskStatus.PENDING:
             self.pending_best_effort += sign * task.best_effort
@@ -253,7 +298,3 @@ class Job:
             self._allocated.add(task.request, sign)
         if task.pod.gates:
             self._gated.add(task.request, sign)
-
-
-def _counts_as_ready(task: Task) -> bool:
-    return task.status in _READY or (task.best_effort and task.status is TaskStatus.PENDING)

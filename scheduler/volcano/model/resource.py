@@ -20,6 +20,7 @@ TOLERANCE: Final = 0.1
 UNLIMITED: Final = sys.float_info.max
 MAX_AMOUNT: Final = 2.0**63
 """Parsed amounts saturate here, where Volcano's overflow."""
+_NO_LIMIT: Final = 2**62
 
 
 def scale_of(name: str) -> int:
@@ -144,3 +145,12 @@ class Resource:
 
 
 EMPTY: Final = Resource({})
+
+
+def api_amounts(resource: Resource) -> dict[str, int]:
+    """Convert to the API's units, without `pods` and without zero or unlimited amounts."""
+    return {
+        name: round(amount if name == CPU else amount / scale_of(name))
+        for name, amount in resource.items()
+        if name != PODS and 0 < amount < _NO_LIMIT
+    }

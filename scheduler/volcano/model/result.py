@@ -18,6 +18,8 @@ if TYPE_CHECKING:
 
 INVALID_HIERARCHY: Final = "InvalidHierarchy"
 """The reason of a hold for a job whose queue is not a leaf below the root."""
+TOPOLOGY: Final = "topology"
+"""The limit of a hold for a job that its network topology keeps from being placed."""
 
 
 class Hold(msgspec.Struct, frozen=True):
@@ -29,12 +31,16 @@ class Hold(msgspec.Struct, frozen=True):
     queue: str = ""
     """The queue whose limit applies, which may be an ancestor of the job's."""
     limit: str = ""
-    """capability, deserved, closed, hierarchy, cluster or quota."""
+    """capability, deserved, closed, hierarchy, cluster, quota or topology."""
     needed: Resource | None = None
     allowed: Resource | None = None
     plugin: str = ""
     stage: str = ""
-    """valid, enqueue, overused, allocate, reclaim or error."""
+    """valid, enqueue, overused, allocate, topology, reclaim or error."""
+    domain: str = ""
+    """The HyperNode that came closest."""
+    nodes: frozenset[str] = frozenset()
+    """The nodes of that HyperNode."""
 
 
 class Placement(msgspec.Struct, frozen=True):

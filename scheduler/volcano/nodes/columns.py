@@ -84,6 +84,10 @@ class NodeColumns(Participant):
         """Like `allocatable`, for the amount in use. It includes releasing pods, but not pipelined ones."""
         return self._requested(name, rows, self._idle_offsets)
 
+    def future_idle(self, name: str, rows: Rows | slice | int) -> Any:
+        """Like `allocatable`, for what is free once releasing pods are gone and pipelined ones run."""
+        return self.allocatable(name, rows) - self._requested(name, rows, self._future_offsets)
+
     def insufficient(self, pod: PodInfo) -> list[Rejection]:
         """Return the nodes whose future idle resources are too small, each under the first resource that it lacks."""
         rejections: list[Rejection] = []

@@ -33,7 +33,7 @@ class Ranking:
         """Replace a part of each plugin's score for one row. This modifies the arrays in `scores`."""
         position, total = self.rows.searchsorted(row), 0.0
         for name, part in self.scores.items():
-            score = part[position] = part.item(position) - old[name] + new[name]
+            score = part[position] = part.item(position) - old.get(name, 0) + new.get(name, 0)
             total += score
         self.totals[position] = total
 

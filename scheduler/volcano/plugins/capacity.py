@@ -11,7 +11,7 @@ from scheduler.volcano.model.result import INVALID_HIERARCHY, Hold
 from scheduler.volcano.plugins.accounts import Account, HierarchyError, flat_accounts, tree_accounts
 from scheduler.volcano.plugins.admission import overflow
 from scheduler.volcano.plugins.queue_policy import QueuePolicy, check_capability, share_hold
-from scheduler.volcano.session.plugin import JobValid, SessionView, VictimQueueOrder
+from scheduler.volcano.session.plugin import GangEvictable, JobValid, SessionView, VictimQueueOrder
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from scheduler.volcano.model.task import Task
 
 
-class Capacity(QueuePolicy, VictimQueueOrder, JobValid):
+class Capacity(QueuePolicy, VictimQueueOrder, JobValid, GangEvictable):
     """Lets a queue grow to its capability, and lets others reclaim what it has above spec.deserved."""
 
     def __init__(self, option: PluginOption, session: SessionView) -> None:
@@ -114,6 +114,23 @@ class Capacity(QueuePolicy, VictimQueueOrder, JobValid):
             ):
                 for loser in losers:
                     left[loser] -= task.request
+                victims.append(task)
+        return victims
+
+    def gang_evictable(self, job: Job, candidates: Sequence[Task], *, reclaim: bool) -> Sequence[Task]:
+        """If a queue reclaims, take the tasks that use borrowed resources, in order, without breaking a guarantee."""
+        del job
+        if not reclaim:
+            return candidates
+        left: dict[Account, Resource] = {}
+        victims = []
+        for task in () if self._invalid else candidates:
+            account = self.account_of(task)
+            allocated = left.get(account, account.allocated)
+            if _is_borrowed(task, allocated, account.deserved) and account.queue.guarantee.fits(
+                allocated - task.request
+            ):
+                left[account] = allocated - task.request
                 victims.append(task)
         return victims
 

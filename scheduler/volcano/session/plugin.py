@@ -18,10 +18,12 @@ if TYPE_CHECKING:
     from scheduler.volcano.model.queue import QueueInfo
     from scheduler.volcano.model.resource import Resource
     from scheduler.volcano.model.result import Hold, SessionResult
+    from scheduler.volcano.model.subgroups import SubGroup
     from scheduler.volcano.model.task import Task
     from scheduler.volcano.nodes.fit import Rejection
     from scheduler.volcano.nodes.pool import SessionNodes
     from scheduler.volcano.nodes.ranking import Scores
+    from scheduler.volcano.topology.network import Network
 
 
 class Vote(enum.Enum):
@@ -45,6 +47,7 @@ class SessionView(Protocol):
     state: ClusterState
     nodes: SessionNodes
     queues: Mapping[str, QueueInfo]
+    tasks: Mapping[str, Task]
     total: Resource
     used: Resource
     """The sum over all nodes when the session opened."""
@@ -105,6 +108,14 @@ class TaskComparison(Plugin, abc.ABC):
         """Return a negative number if `left` goes first, and 0 for a tie."""
 
 
+class SubGroupOrder(Plugin, abc.ABC):
+    """Orders the sub-groups of a job."""
+
+    @abc.abstractmethod
+    def sub_group_key(self, sub_group: SubGroup) -> float:
+        """Return a sort key. Lower goes first."""
+
+
 class QueueOrder(Plugin, abc.ABC):
     """Orders queues."""
 
@@ -143,6 +154,18 @@ class JobPipelined(Plugin, abc.ABC):
     @abc.abstractmethod
     def job_pipelined(self, job: Job) -> Vote:
         """Vote on keeping them."""
+
+
+class SubGroupReady(Plugin, abc.ABC):
+    """Decides when the placements of a sub-group are kept."""
+
+    @abc.abstractmethod
+    def sub_group_ready(self, sub_group: SubGroup) -> bool:
+        """Return whether enough tasks are allocated."""
+
+    @abc.abstractmethod
+    def sub_group_pipelined(self, sub_group: SubGroup) -> bool:
+        """Return whether enough tasks are allocated or pipelined."""
 
 
 class JobStarving(Plugin, abc.ABC):
@@ -204,6 +227,20 @@ class Reclaimable(Plugin, abc.ABC):
         """Return the candidates that may be evicted, or None to abstain."""
 
 
+class GangEvictable(Plugin, abc.ABC):
+    """Chooses the victims of gangpreempt and gangreclaim."""
+
+    @abc.abstractmethod
+    def gang_evictable(self, job: Job, candidates: Sequence[Task], *, reclaim: bool) -> Sequence[Task]:
+        """Return the candidates that may be evicted for a job."""
+
+
+class Topology(Plugin):
+    """Confines groups to parts of the network."""
+
+    network: Network
+
+
 class Accounting(Plugin, abc.ABC):
     """Follows the session's operations."""
 
@@ -238,7 +275,7 @@ class NodeOrder(Plugin, abc.ABC):
 
 
 class NodeLocal(Plugin, abc.ABC):
-    """Lets replicas share a node search. It is shared only if all Predicate and NodeOrder plugins subclass this."""
+    """Lets replicas share a node search. All Predicate plugins must subclass this; other scores are recomputed."""
 
     @abc.abstractmethod
     def is_node_local(self, cycle: Cycle) -> bool:

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from scheduler.api import volcano as api
 from scheduler.volcano.model.resource import Resource
-from scheduler.volcano.model.result import INVALID_HIERARCHY, Hold, JobResult, QueueResult, WaitingTask
+from scheduler.volcano.model.result import INVALID_HIERARCHY, TOPOLOGY, Hold, JobResult, QueueResult, WaitingTask
 from scheduler.volcano.model.roster import QueueUsage, Sum
 from scheduler.volcano.model.task import TaskStatus
 from scheduler.volcano.session.session import JobNotes
@@ -60,7 +60,8 @@ def job_result(session: Session, job: Job) -> JobResult:
     tasks = sorted((task for status in _WAITING for task in job.with_status(status)), key=lambda task: task.pod.name)
     waiting = [_waiting_task(task, notes) for task in tasks]
     reasons = Counter(task.reason for task in waiting if task.status is TaskStatus.PENDING)
-    summary = _summary(job, reasons, error or _first_fit_error(waiting))
+    causes = [*(hold.message for hold in holds if hold.limit == TOPOLOGY), _first_fit_error(waiting)]
+    summary = _summary(job, reasons, error or "; ".join(filter(None, causes)))
     unready = 0 if job.is_ready() else max(job.min_member - job.ready_count - reasons[_SCHEDULABLE], 0)
     condition: api.PodGroupCondition | None
     if job.error:
@@ -81,8 +82,8 @@ def job_result(session: Session, job: Job) -> JobResult:
         phase=phase,
         condition=condition,
         counts=job.counts(),
-        ready=job.is_ready() and job.roles_ready(),
-        pipelined=job.is_pipelined() and job.roles_pipelined(),
+        ready=job.is_ready() and job.parts_ready(),
+        pipelined=job.is_pipelined() and job.parts_pipelined(),
         unready=unready,
         fit_error=summary,
         waiting=tuple(task if task.message else replace(task, message=summary) for task in waiting),

@@ -19,7 +19,7 @@ from scheduler.volcano.session.order import Order
 from scheduler.volcano.session.tiers import PluginCallError, Tiers, call
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator, Mapping
+    from collections.abc import Callable, Iterable, Iterator, Mapping
     from random import Random
 
     from scheduler.config.volcano.types import VolcanoConf
@@ -57,6 +57,13 @@ class JobNotes(msgspec.Struct):
     failed: bool = False
     kept: Transaction | None = None
     """Placements that hold their room until the job is ready or the session ends."""
+
+    def forget(self, tasks: Iterable[Task]) -> None:
+        """Drop what earlier trials recorded for pending tasks, and the roles that failed."""
+        self.failed_roles.clear()
+        for task in tasks if self.fit_errors or self.attempts else ():
+            self.fit_errors.pop(task, None)
+            self.attempts.pop(task, None)
 
 
 class Session:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, Self
+from typing import TYPE_CHECKING, Final, NamedTuple, Self
 
 from scheduler.framework.group import OperationKind, Participant
 from scheduler.volcano.model.result import Eviction
@@ -71,6 +71,15 @@ def _undo(session: Session, operation: Operation, plugins: Iterable[Accounting])
             session.report(exc)
 
 
+class Step(NamedTuple):
+    """The arguments of a call of `Statement.place` that succeeded."""
+
+    task: Task
+    cycle: Cycle
+    placement: Placement
+    now: bool
+
+
 class Statement:
     """Tentative operations for one job. On exit it discards those that were not committed, kept or merged."""
 
@@ -87,8 +96,16 @@ class Statement:
         if self._transaction.operations:
             self._transaction.discard()
 
-    def place(self, task: Task, cycle: Cycle, placement: Placement, *, now: bool) -> bool:
-        """Allocate a task if it fits `now`, or else pipeline it. Return whether Reserve succeeded."""
+    @property
+    def has_operations(self) -> bool:
+        """Whether there is anything to commit or discard."""
+        return bool(self._transaction.operations)
+
+    def place(self, task: Task, cycle: Cycle, placement: Placement, *, now: bool, nominate: bool = False) -> bool:
+        """Allocate a task if it fits `now`, or else pipeline it. Return whether Reserve succeeded.
+
+        A pipelined task is nominated if it follows an eviction, or with `nominate`.
+        """
         transaction = self._transaction
         evicted = bool(transaction.operations) and transaction.operations[-1].kind is OperationKind.EVICT
         # preempt does not nominate a pod whose victims are all BestEffort.
@@ -98,7 +115,7 @@ class Statement:
         )
         rejection = (transaction.allocate if now else transaction.pipeline)(cycle, placement.node)
         if rejection is None:
-            self._notes.attempts[task] = Attempt(task.status, placement, evicted)
+            self._notes.attempts[task] = Attempt(task.status, placement, evicted or nominate)
         else:
             self._notes.fit_errors[task] = rejection.message
         return rejection is None
@@ -106,6 +123,21 @@ class Statement:
     def evict(self, victim: Task, reason: str) -> None:
         """Evict a bound task."""
         self._transaction.evict(victim.pod, reason)
+
+    def steps(self) -> list[Step]:
+        """Return the placements, so that `replay` can repeat them after they were discarded."""
+        return [
+            Step(task, each.cycle, self._notes.attempts[task].placement, each.kind is OperationKind.ALLOCATE)
+            for each in self._transaction.operations
+            if each.cycle is not None
+            for task in [self._session.tasks[each.pod.uid]]
+        ]
+
+    def replay(self, steps: Iterable[Step]) -> None:
+        """Repeat placements in the state in which they were first made. Raises RuntimeError if one fails now."""
+        for task, cycle, placement, now in steps:
+            if not self.place(task, cycle, placement, now=now):
+                raise RuntimeError(f"{task.pod.key} lost its place on {placement.node}: {self._notes.fit_errors[task]}")
 
     def merge(self, other: Statement) -> None:
         """Take over the operations of a nested statement."""

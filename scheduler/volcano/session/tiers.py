@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from scheduler.framework.cycle import Cycle
     from scheduler.volcano.model.job import Job
     from scheduler.volcano.model.queue import QueueInfo
+    from scheduler.volcano.model.subgroups import SubGroup
     from scheduler.volcano.model.task import Task
     from scheduler.volcano.nodes.fit import Rejection
     from scheduler.volcano.nodes.ranking import Scores
@@ -87,7 +88,8 @@ class Hook(Generic[P]):
                 named = call(plugin, question)
                 if named is None:
                     continue
-                victims = [task for task in victims if task in named] if victims else named
+                kept = set(named) if victims else ()
+                victims = [task for task in victims if task in kept] if victims else named
                 if not named:
                     break
             if victims:
@@ -115,9 +117,13 @@ class Tiers:
         self._node_order = Hook(conf, plugins, hooks.NodeOrder, Switch.NODE_ORDER)
         self._local = Hook(conf, plugins, hooks.NodeLocal)
         self._local_scores = Hook(conf, plugins, hooks.NodeLocal, Switch.NODE_ORDER)
-        self._all_local = all(
-            isinstance(p, hooks.NodeLocal) for p in (*self._predicates.plugins, *self._node_order.plugins)
-        )
+        self._all_local = all(isinstance(plugin, hooks.NodeLocal) for plugin in self._predicates.plugins)
+        self._global_scores = [each for each in self._node_order.plugins if not isinstance(each, hooks.NodeLocal)]
+        self._sub_group_order = Hook(conf, plugins, hooks.SubGroupOrder, Switch.SUB_JOB_ORDER)
+        self._sub_group_ready = Hook(conf, plugins, hooks.SubGroupReady, Switch.SUB_JOB_READY)
+        self._sub_group_pipelined = Hook(conf, plugins, hooks.SubGroupReady, Switch.SUB_JOB_PIPELINED)
+        self._gang_evictable = Hook(conf, plugins, hooks.GangEvictable)
+        self.network = next((each.network for each in plugins.values() if isinstance(each, hooks.Topology)), None)
         self.accounting = [plugin for plugin in plugins.values() if isinstance(plugin, hooks.Accounting)]
 
     def check_valid(self, job: Job) -> Hold | None:
@@ -131,6 +137,22 @@ class Tiers:
     def job_pipelined(self, job: Job) -> bool:
         """Return whether the job keeps its placements and evictions."""
         return self._pipelined.vote("", lambda plugin: plugin.job_pipelined(job)) is None
+
+    def sub_group_ready(self, job: Job, sub_group: SubGroup | None) -> bool:
+        """Return whether a sub-group has enough allocated tasks. For None, or without policies, ask about the job."""
+        if sub_group is None or job.sub_groups is None or not job.sub_groups.policies:
+            return self.job_ready(job)
+        return all(call(each, lambda p: p.sub_group_ready(sub_group)) for each in self._sub_group_ready.plugins)
+
+    def sub_group_pipelined(self, job: Job, sub_group: SubGroup | None) -> bool:
+        """Like `sub_group_ready`, for whether the placements are kept."""
+        if sub_group is None or job.sub_groups is None or not job.sub_groups.policies:
+            return self.job_pipelined(job)
+        return all(call(each, lambda p: p.sub_group_pipelined(sub_group)) for each in self._sub_group_pipelined.plugins)
+
+    def sub_group_key(self, sub_group: SubGroup) -> list[float]:
+        """Return the plugins' sort keys for a sub-group."""
+        return [call(each, lambda plugin: plugin.sub_group_key(sub_group)) for each in self._sub_group_order.plugins]
 
     def job_starving(self, job: Job) -> bool:
         """Return whether all plugins of the first tier that answers find the job starving."""
@@ -166,6 +188,10 @@ class Tiers:
         """Return the candidates that a task may reclaim from."""
         return self._reclaimable.victims(lambda plugin: plugin.reclaimable(task, candidates))
 
+    def gang_evictable(self, job: Job, candidates: Sequence[Task], *, reclaim: bool) -> Sequence[Task]:
+        """Return the candidates that gangpreempt or gangreclaim may evict for a job."""
+        return self._gang_evictable.victims(lambda plugin: plugin.gang_evictable(job, candidates, reclaim=reclaim))
+
     def predicates(self, task: Task, cycle: Cycle) -> list[list[Rejection]]:
         """Return each plugin's rejections."""
         return [call(each, lambda plugin: plugin.predicate(task, cycle)) for each in self._predicates.plugins]
@@ -175,18 +201,17 @@ class Tiers:
 
         If `detailed`, a score that has parts is listed as "plugin/part".
         """
-        scores: dict[str, Scores] = {}
-        for each in self._node_order.plugins:
-            details = call(each, lambda plugin: plugin.score_details(task, cycle)) if detailed else {}
-            parts = {f"{each.option.name}/{key}": part for key, part in details.items()}
-            if not parts and (whole := call(each, lambda plugin: plugin.node_order(task, cycle))) is not None:
-                parts[each.option.name] = whole
-            for name, part in parts.items():
-                scores[name] = scores[name] + part if name in scores else part
-        return scores
+        return _node_scores(self._node_order.plugins, task, cycle, detailed=detailed)
+
+    def global_scores(self, task: Task, cycle: Cycle) -> dict[str, Scores | None]:
+        """Like `node_scores`, for the plugins that are not node-local. One that abstains has None."""
+        if not self._global_scores:
+            return {}
+        scores = _node_scores(self._global_scores, task, cycle, detailed=False)
+        return {each.option.name: scores.get(each.option.name) for each in self._global_scores}
 
     def is_node_local(self, cycle: Cycle) -> bool:
-        """Return whether all predicates and scores are node-local for the pod."""
+        """Return whether the predicates, and all scores but `global_scores`, are node-local for the pod."""
         return self._all_local and all(call(each, lambda p: p.is_node_local(cycle)) for each in self._local.plugins)
 
     def usage_scores(self, cycle: Cycle, row: int) -> dict[str, float]:
@@ -195,3 +220,15 @@ class Tiers:
         for each in self._local_scores.plugins:
             scores[each.option.name] = scores.get(each.option.name, 0) + call(each, lambda p: p.usage_score(cycle, row))
         return scores
+
+
+def _node_scores(plugins: Sequence[hooks.NodeOrder], task: Task, cycle: Cycle, *, detailed: bool) -> dict[str, Scores]:
+    scores: dict[str, Scores] = {}
+    for each in plugins:
+        details = call(each, lambda plugin: plugin.score_details(task, cycle)) if detailed else {}
+        parts = {f"{each.option.name}/{key}": part for key, part in details.items()}
+        if not parts and (whole := call(each, lambda plugin: plugin.node_order(task, cycle))) is not None:
+            parts[each.option.name] = whole
+        for name, part in parts.items():
+            scores[name] = scores[name] + part if name in scores else part
+    return scores

@@ -1,0 +1,192 @@
+"""gangpreempt and gangreclaim: evict bundles of pods in one domain until a whole group fits there.
+
+Source: volcano pkg/scheduler/actions/gangpreempt, gangreclaim and utils/simulate.go.
+"""
+
+from __future__ import annotations
+
+from itertools import filterfalse, islice
+from typing import TYPE_CHECKING, Final
+
+import numpy as np
+from msgspec.structs import replace
+
+from scheduler.config.volcano.catalog import NETWORK_TOPOLOGY
+from scheduler.volcano.actions.eviction import NEVER, starving_jobs
+from scheduler.volcano.actions.gang_victims import GangVictims
+from scheduler.volcano.actions.screen import Room, Screen, needs_of
+from scheduler.volcano.actions.search import NodeSearch
+from scheduler.volcano.actions.worksheet import Worksheet, placeable_tasks
+from scheduler.volcano.model.job import requests_of
+from scheduler.volcano.model.resource import Resource
+from scheduler.volcano.session.statement import Statement
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator, Sequence
+
+    from scheduler.volcano.actions.bundles import Bundle
+    from scheduler.volcano.model.job import Job
+    from scheduler.volcano.model.subgroups import SubGroup
+    from scheduler.volcano.model.task import Task
+    from scheduler.volcano.nodes.fit import Mask
+    from scheduler.volcano.session.session import Session
+
+    _Batches = list[tuple[SubGroup | None, Sequence[Task]]]
+
+_CLUSTER: Final = 0
+"""The domain of all nodes, with or without HyperNodes."""
+_MAX_DOMAINS: Final = 8
+
+
+def gangpreempt(session: Session) -> None:
+    """Make room for starving jobs by evicting groups of lower priority in their queue."""
+    _GangEviction(session, "gangpreempt", reclaim=False).run()
+
+
+def gangreclaim(session: Session) -> None:
+    """Make room for starving jobs by evicting groups of other queues."""
+    _GangEviction(session, "gangreclaim", reclaim=True).run()
+
+
+class _GangEviction:
+    def __init__(self, session: Session, action: str, *, reclaim: bool) -> None:
+        self._session, self._action, self._reclaim = session, action, reclaim
+        self._network, self._room = session.tiers.network, Room(session)
+        arguments = session.conf.action_arguments(action)
+        allow_whole = arguments.get_bool("allowWholeBundle", default=True)
+        self._victims = GangVictims(session, reclaim=reclaim, allow_whole=allow_whole)
+        self._max_domains = arguments.get_int("maxDomains", _MAX_DOMAINS)
+        if (option := session.conf.plugin(NETWORK_TOPOLOGY)) is not None:
+            most = option.arguments.get_int("hypernode.gradient.evict.max-hypernodes", _MAX_DOMAINS)
+            self._max_domains = min(self._max_domains, most)
+
+    def run(self) -> None:
+        session, starving = self._session, starving_jobs(self._session)
+        screen = Screen(session, self._is_futile, frees=True)
+        for queue in session.order.queues(starving).drain():
+            hold = session.check_overused(queue) if self._reclaim else None
+            for job in filterfalse(screen.skips, session.order.jobs(starving[queue.name])):
+                if not session.held(job, hold) and session.take_turn(job):
+                    with session.isolate(job):
+                        self._evict_for(job)
+
+    def _is_futile(self, job: Job, _needs: object) -> bool:
+        """Return whether no victims could make room, in any domain."""
+        tasks = [task for _, batch in self._batches(job) for task in batch]
+        return not tasks or not self._could_fit(tasks, self._victims.candidates(job), self._nodes(_CLUSTER))
+
+    def _evict_for(self, job: Job) -> None:
+        session, batches = self._session, self._batches(job)
+        tasks = [task for _, batch in batches for task in batch]
+        if not tasks or any(task.pod.preemption_policy == NEVER for task in tasks):
+            return
+        need = requests_of(tasks)
+        whole = replace(tasks[0], request=need)
+        if self._reclaim and session.held(job, session.tiers.check_preemptive(session.queues[job.queue], whole)):
+            return
+        if not self._could_fit(tasks, self._victims.candidates(job), self._nodes(_CLUSTER)):
+            return
+        for domain, bundles in islice(self._options(job, tasks, need), self._max_domains):
+            with Statement(session, job) as statement:
+                if self._make_room(statement, batches, domain, bundles, need):
+                    statement.commit()
+                    return
+
+    def _batches(self, job: Job) -> _Batches:
+        """Return the pending tasks by sub-group. A job that is ready makes room for one sub-group at a time."""
+        if job.sub_groups is None:
+            return [(None, placeable_tasks(self._session, job))]
+        sheet = Worksheet(self._session, job)
+        queued = sheet.queued()[: 1 if self._session.tiers.job_ready(job) else None]
+        return [(sub_group, sheet.tasks[sub_group]) for sub_group in queued]
+
+    def _options(self, job: Job, tasks: Sequence[Task], need: Resource) -> Iterator[tuple[int, list[Bundle]]]:
+        """Yield the domains in which the allowed victims would free enough, each with its bundles."""
+        rows, candidates = self._session.nodes.table.rows, self._victims.candidates(job)
+        places = np.array([rows[task.node] for task in candidates], np.intp)
+        for domain in self._domains(job, None, need, _CLUSTER):
+            nodes = self._nodes(domain)
+            local = [candidates[index] for index in nodes[places].nonzero()[0].tolist()]
+            if self._could_fit(tasks, local, nodes):
+                bundles = self._victims.bundles(job, local, need)
+                if self._could_fit(tasks, [task for bundle in bundles for task in bundle.tasks], nodes):
+                    yield domain, bundles
+
+    def _domains(self, job: Job, sub_group: SubGroup | None, need: Resource, within: int) -> list[int]:
+        """Return the domains that keep the limit: the highest tier first, and there those that lack the least."""
+        network = self._network
+        if network is None or job.sub_groups is None:
+            return [within]
+        location = network.location((sub_group or job).tasks.values(), pipelined=True)
+        allowed = network.allowed(network.limit(job, sub_group), location, within)
+        order = np.lexsort((network.usage.missing_share(need)[allowed], -network.tree.tiers[allowed]))
+        return list(allowed[order].tolist())
+
+    def _nodes(self, domain: int) -> Mask:
+        return self._session.nodes.fit().resolvable if self._network is None else self._network.tree.mask(domain)
+
+    def _free(self, need: Resource, nodes: Mask) -> Resource:
+        future_idle, every = self._session.nodes.future_idle, slice(0, len(nodes))
+        return Resource.from_counts({name: future_idle(name, every)[nodes].clip(min=0).sum() for name in need.names()})
+
+    def _could_fit(self, tasks: Sequence[Task], victims: Sequence[Task], nodes: Mask) -> bool:
+        """Return whether there are victims that free enough in total, and nodes that are large enough."""
+        need = requests_of(tasks)
+        if not victims or not need.fits(self._free(need, nodes) + requests_of(victims)):
+            return False
+        first = needs_of(tasks[:1])[0]
+        large = nodes & self._room.nodes(first)
+        for name, amount in first.task.pod.usage.requests.items():
+            large &= self._session.nodes.allocatable(name, slice(0, len(nodes))) >= amount
+        return bool(large.any())
+
+    def _make_room(
+        self, statement: Statement, batches: _Batches, domain: int, bundles: Sequence[Bundle], need: Resource
+    ) -> bool:
+        """Evict one bundle after another until the job is pipelined. Volcano evicts one even if none is needed."""
+        nodes = self._nodes(domain)
+        available = self._free(need, nodes)
+        for victims in ((), *(bundle.tasks for bundle in bundles)):
+            for victim in victims:
+                statement.evict(victim, self._action)
+            available += requests_of(victims)
+            if need.fits(available) and self._pipeline_job(statement, batches, domain):
+                return True
+        return False
+
+    def _pipeline_job(self, statement: Statement, batches: _Batches, within: int) -> bool:
+        session, job = self._session, statement.job
+        with Statement(session, job) as attempt:
+            for sub_group, tasks in batches:
+                domains = self._domains(job, sub_group, requests_of(tasks), within) if sub_group else [within]
+                if not any(self._pipeline(attempt, sub_group, tasks, self._nodes(domain)) for domain in domains):
+                    return False
+                if session.tiers.job_pipelined(job):
+                    statement.merge(attempt)
+                    return True
+        return False
+
+    def _pipeline(self, statement: Statement, sub_group: SubGroup | None, tasks: Sequence[Task], within: Mask) -> bool:
+        """Pipeline and nominate all the tasks on some nodes, or none of them."""
+        session, nodes, job = self._session, self._session.nodes, statement.job
+        if any(self._room.per_node(need)[within].sum() < need.count for need in needs_of(tasks)):
+            return False
+        with Statement(session, job) as attempt:
+            for task in tasks:
+                search = NodeSearch(session, task, probe=True)
+                if search.error is not None or session.tiers.check_allocatable(session.queues[job.queue], task):
+                    return False
+                rows = nodes.fit(nodes.insufficient(task.pod), *search.predicates()).feasible
+                if not len(rows := rows[within[rows]]):
+                    return False
+                placement = search.best(nodes.candidates(task.pod, rows)[0])
+                if not attempt.place(task, search.cycle, placement, now=False, nominate=True):
+                    return False
+            if (
+                sub_group is not None
+                and sub_group.policy is not None
+                and not session.tiers.sub_group_pipelined(job, sub_group)
+            ):
+                return False
+            statement.merge(attempt)
+        return True
