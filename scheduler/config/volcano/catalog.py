@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
+from scheduler.api.quantity import QuantityError, milli_value
 from scheduler.config.duration import Duration
 from scheduler.config.volcano.types import as_bool
 
@@ -15,10 +16,11 @@ if TYPE_CHECKING:
 
 
 class ArgumentType(NamedTuple):
-    """The values that Volcano accepts for an argument. It ignores any other value."""
+    """The values that Volcano accepts for an argument. It ignores any other value. A mapping has `fields`."""
 
     description: str
     accepts: Callable[[Any], bool]
+    fields: Mapping[str, ArgumentType] | None = None
 
 
 def _is_int(value: object) -> bool:
@@ -36,6 +38,13 @@ def _is_positive_duration(value: object) -> bool:
         return False
 
 
+def _is_amount(value: Any) -> bool:
+    try:
+        return milli_value(value) >= 0 if isinstance(value, str) else _is_int(value) and value >= 0
+    except QuantityError:
+        return False
+
+
 _INT: Final = ArgumentType("an integer", _is_int)
 _COUNT: Final = ArgumentType("a non-negative integer", lambda value: _is_int(value) and value >= 0)
 _POSITIVE: Final = ArgumentType("a positive integer", lambda value: _is_int(value) and value > 0)
@@ -44,8 +53,18 @@ _FACTOR: Final = ArgumentType("a number of at least 1", lambda value: _is_number
 _BOOL: Final = ArgumentType("true or false", lambda value: as_bool(value) is not None)
 _STRING: Final = ArgumentType("a string", lambda value: isinstance(value, str))
 _LIST: Final = ArgumentType("a list", lambda value: isinstance(value, list))
-_DURATION: Final = ArgumentType('a positive duration such as "1h30m"', _is_positive_duration)
+DURATION: Final = ArgumentType('a positive duration such as "1h30m"', _is_positive_duration)
+_POLICY: Final = ArgumentType("binpack or spread", lambda value: value in ("binpack", "spread", ""))
+_MAPPING: Final = ArgumentType("a mapping", lambda value: isinstance(value, dict))
+_PERCENT: Final = ArgumentType("an integer from 0 to 100", lambda value: _is_int(value) and 0 <= value <= 100)
+_FRACTION: Final = ArgumentType("a number from 0 to 1", lambda value: _is_number(value) and 0 <= value <= 1)
+_AMOUNT: Final = ArgumentType("a non-negative integer or quantity", _is_amount)
 
+_ESTIMATOR: Final = {
+    **dict.fromkeys(("request_ratio", "burst_ratio", "risk_threshold"), _FRACTION),
+    "risk_factor": _FACTOR,
+    **dict.fromkeys(("be_cpu", "be_mem"), _AMOUNT),
+}
 _ERROR_CACHE: Final = {"predicateErrorCacheEnable": _BOOL}
 _GANG_EVICTION: Final = {"maxDomains": _POSITIVE, "allowWholeBundle": _BOOL}
 _PREDICATES: Final = (
@@ -65,6 +84,8 @@ _OTHER_DEVICE_SHARING: Final = {
 
 LEAST_STRANDED: Final = "leaststranded"
 NETWORK_TOPOLOGY: Final = "network-topology-aware"
+RESOURCE_STRATEGY: Final = "resource-strategy-fit"
+USAGE: Final = "usage"
 
 ACTIONS: Final[Mapping[str, Mapping[str, ArgumentType]]] = {
     "enqueue": {},
@@ -89,10 +110,11 @@ PLUGINS: Final[Mapping[str, Mapping[str, ArgumentType]]] = {
         "capacity.DynamicResourceAllocationEnable": _BOOL,
         "capacity.DRAConsumableCapacityEnable": _BOOL,
     },
+    "cdp": {},
     "conformance": {},
     "deviceshare": {
         **{f"deviceshare.{name}Enable": _BOOL for name in ("VGPU", "NodeLock", *_OTHER_DEVICE_SHARING)},
-        "deviceshare.SchedulePolicy": _STRING,
+        "deviceshare.SchedulePolicy": _POLICY,
         "deviceshare.ScheduleWeight": _INT,
         "deviceshare.GPUExclusiveRules": _LIST,
         "deviceshare.KnownGeometriesCMName": _STRING,
@@ -123,17 +145,24 @@ PLUGINS: Final[Mapping[str, Mapping[str, ArgumentType]]] = {
     },
     "priority": {},
     "proportion": {},
+    RESOURCE_STRATEGY: {
+        "resourceStrategyFitWeight": _COUNT,
+        **dict.fromkeys(("resources", "sra", "proportional"), _MAPPING),  # see `strategy`
+    },
     "resourcequota": {},
-    "sla": {"sla-waiting-time": _DURATION},
+    "sla": {"sla-waiting-time": DURATION},
+    "task-topology": {"task-topology.weight": _INT},
+    USAGE: {
+        **dict.fromkeys(("usage.weight", "cpu.weight", "memory.weight"), _COUNT),
+        "thresholds": _MAPPING._replace(fields={"cpu": _PERCENT, "mem": _PERCENT}),
+        "estimator": _MAPPING._replace(fields=_ESTIMATOR),
+    },
 }
 ALIASES: Final = {"LeastStranded": LEAST_STRANDED}
 """Berth's own plugins, by their names in ordinary profiles."""
 
 UNSUPPORTED_ACTIONS: Final = ("shuffle",)
-UNSUPPORTED_PLUGINS: Final = (
-    "cdp", "extender", "numa-aware", "rescheduling", "resource-strategy-fit",
-    "task-topology", "tdm", "usage",
-)  # fmt: skip
+UNSUPPORTED_PLUGINS: Final = ("extender", "numa-aware", "rescheduling", "tdm")
 UNSUPPORTED_OPTIONS: Final = {
     ("drf", "enableHierarchy"): "hierarchical drf",
     ("preempt", "enableTopologyAwarePreemption"): "topology-aware preemption",
@@ -160,6 +189,11 @@ REMOVED_KEYS: Final = {
 def argument_types(name: str, arguments: Arguments) -> Mapping[str, ArgumentType]:
     """Return the arguments that an action or plugin reads. One that packs has a weight for each listed resource."""
     if key := {"binpack": "binpack.resources", NETWORK_TOPOLOGY: "hypernode.binpack.resources"}.get(name):
-        resources = filter(None, map(str.strip, arguments.get_str(key).split(",")))
+        resources = listed_names(arguments.get_str(key))
         return {**PLUGINS[name], **{f"{key}.{resource}": _COUNT for resource in resources}}
     return ACTIONS[name] if name in ACTIONS else PLUGINS[name]
+
+
+def listed_names(text: str) -> list[str]:
+    """Return the names in a comma-separated argument."""
+    return list(filter(None, map(str.strip, text.split(","))))

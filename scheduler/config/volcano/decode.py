@@ -8,8 +8,11 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
-from scheduler.config.errors import ConfigError, FieldError, child, closest, invalid, plain, required, show_value
+from scheduler.config.errors import ConfigError, child, invalid, plain, required, show_value
 from scheduler.config.volcano import catalog, vendors
+from scheduler.config.volcano.metrics import decode_metrics
+from scheduler.config.volcano.reader import Reader, with_hint
+from scheduler.config.volcano.strategy import decode_strategy
 from scheduler.config.volcano.types import Arguments, PluginOption, Switch, VolcanoConf, as_bool
 
 if TYPE_CHECKING:
@@ -29,36 +32,23 @@ def decode_conf(document: Any, source: str) -> VolcanoConf:
     actions = decoder.actions(fields.get("actions"))
     tiers = decoder.tiers(fields.get("tiers"))
     configurations = decoder.configurations(fields.get("configurations"), actions)
-    if fields.get("metrics"):
-        decoder.ignore("metrics", "no supported plugin reads node usage")
+    metrics = None
+    if any(option.name == catalog.USAGE for tier in tiers for option in tier):
+        metrics = decode_metrics(decoder, fields.get("metrics"))
+    elif fields.get("metrics"):
+        decoder.ignore("metrics", "only the usage plugin reads it")
     if decoder.errors:
         raise ConfigError(source, decoder.errors)
     warnings = tuple(f"{source}: {text}" for text in decoder.warnings)
-    return VolcanoConf(actions, tiers, configurations, warnings, tuple(dict.fromkeys(decoder.vendor_plugins)))
+    return VolcanoConf(actions, tiers, configurations, warnings, tuple(dict.fromkeys(decoder.vendor_plugins)), metrics)
 
 
-class _Decoder:
-    """Decodes the sections of one file and collects its errors and warnings."""
+class _Decoder(Reader):
+    """Decodes the actions, tiers and configurations of one file."""
 
     def __init__(self) -> None:
-        self.errors: list[FieldError] = []
-        self.warnings: list[str] = []
+        super().__init__()
         self.vendor_plugins: list[str] = []
-
-    def ignore(self, path: str, reason: str) -> None:
-        self.warnings.append(f"{path} is ignored: {reason}")
-
-    def mapping(self, value: Any, path: str, known: Collection[str]) -> dict[str, Any]:
-        """Return the entries of a mapping whose keys are `known`."""
-        if not isinstance(value, dict):
-            if value is not None:
-                self.errors.append(invalid(path, value, "expected a mapping"))
-            return {}
-        for key in value:
-            if key not in known:
-                reason = catalog.REMOVED_KEYS.get(key) or _with_hint("Volcano does not read this key", key, known)
-                self.ignore(child(path, key), reason)
-        return {key: item for key, item in value.items() if key in known}
 
     def actions(self, value: Any) -> tuple[str, ...]:
         if not isinstance(value, str):
@@ -68,9 +58,9 @@ class _Decoder:
         names = tuple(name.strip() for name in value.split(","))
         for name in names:
             if name in catalog.UNSUPPORTED_ACTIONS:
-                self._unsupported("actions", f'action "{name}"')
+                self.unsupported("actions", f'action "{name}"')
             elif name not in catalog.ACTIONS:
-                self.errors.append(plain(_with_hint(f'unknown action "{name}"', name, catalog.ACTIONS), "actions"))
+                self.errors.append(plain(with_hint(f'unknown action "{name}"', name, catalog.ACTIONS), "actions"))
         return names
 
     def tiers(self, value: Any) -> tuple[tuple[PluginOption, ...], ...]:
@@ -93,7 +83,7 @@ class _Decoder:
             if name in result:
                 self.ignore(path, f'the first "{name}" entry applies')
             elif name not in actions:
-                self.ignore(path, _with_hint(f'"{name}" is not in actions', name, actions))
+                self.ignore(path, with_hint(f'"{name}" is not in actions', name, actions))
             elif name in catalog.ACTIONS:
                 result[name] = self._arguments(name, entry.get("arguments"), f"{path}.arguments")
         return result
@@ -118,14 +108,16 @@ class _Decoder:
             name = catalog.ALIASES.get(name, name)
             if name in catalog.PLUGINS:
                 arguments = self._arguments(name, entry.get("arguments"), f"{path}.arguments")
+                if name == "deviceshare" and not arguments.get_bool("deviceshare.VGPUEnable", default=False):
+                    self.ignore(path, "deviceshare needs the argument deviceshare.VGPUEnable: true")
                 yield path, PluginOption(name, self._switches(name, entry, path), arguments)
             elif name in catalog.UNSUPPORTED_PLUGINS:
-                self._unsupported(path, f'plugin "{name}"')
+                self.unsupported(path, f'plugin "{name}"')
             elif vendors.is_device_plugin(name):
                 self.vendor_plugins.append(name)
                 self.ignore(path, f'Berth cannot run the vendor plugin "{name}", and only counts its devices')
             else:
-                self.ignore(path, _with_hint(f'Volcano has no built-in plugin "{name}"', name, _BUILT_IN))
+                self.ignore(path, with_hint(f'Volcano has no built-in plugin "{name}"', name, _BUILT_IN))
 
     def _switches(self, name: str, entry: Mapping[str, Any], path: str) -> dict[str, bool]:
         switches = {key: value for key, value in entry.items() if key not in _ENTRY_KEYS and value is not None}
@@ -136,27 +128,26 @@ class _Decoder:
         return switches
 
     def _arguments(self, name: str, value: Any, path: str) -> Arguments:
+        if name == catalog.RESOURCE_STRATEGY:
+            return decode_strategy(self, value, path)
         types = catalog.argument_types(name, Arguments(value if isinstance(value, dict) else None))
-        accepted = {}
-        for key, item in self.mapping(value, path, types).items():
-            if types[key].accepts(item):
-                accepted[key] = item
-            else:
-                shown = item if isinstance(item, float) else show_value(item)
-                self.ignore(child(path, key), f"{shown} is not {types[key].description}, so the default applies")
+        accepted = self._accepted(value, path, types)
         self._check_supported(name, accepted, path)
         return Arguments(accepted)
+
+    def _accepted(self, value: Any, path: str, types: Mapping[str, catalog.ArgumentType]) -> dict[str, Any]:
+        accepted = {}
+        for key, item in self.mapping(value, path, types).items():
+            kind = types[key]
+            if kind.accepts(item):
+                accepted[key] = self._accepted(item, child(path, key), kind.fields) if kind.fields else item
+            else:
+                shown = item if isinstance(item, float) else show_value(item)
+                self.ignore(child(path, key), f"{shown} is not {kind.description}, so the default applies")
+        return accepted
 
     def _check_supported(self, name: str, options: Mapping[str, Any], path: str) -> None:
         for key, value in options.items():
             is_on = bool(value) if isinstance(value, list) else as_bool(value)
             if is_on and (feature := catalog.UNSUPPORTED_OPTIONS.get((name, key))):
-                self._unsupported(child(path, key), feature)
-
-    def _unsupported(self, path: str, feature: str) -> None:
-        self.errors.append(plain(f"Berth does not implement Volcano's {feature}", path))
-
-
-def _with_hint(message: str, name: str, known: Collection[str]) -> str:
-    hint = closest(name, known)
-    return f"{message}, {hint}" if hint else message
+                self.unsupported(child(path, key), feature)

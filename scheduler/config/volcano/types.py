@@ -5,13 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
-from typing import Any, Final
+from typing import TYPE_CHECKING, Any, Final
 
+from scheduler.config.duration import Duration
 from scheduler.config.volcano import vendors
+
+if TYPE_CHECKING:
+    from scheduler.config.secret import Secret
 
 CHART_CONF: Final = "default"
 """The value of `berth simulate --volcano-conf` that stands for the conf of Volcano's chart."""
 DEFAULT_SCHEDULER_NAME: Final = "volcano"
+SKIP_VERIFY: Final = "tls.insecureSkipVerify"
 
 
 class Switch(StrEnum):
@@ -96,6 +101,11 @@ class Arguments(Mapping[str, Any]):
         value = self.get(key)
         return value if isinstance(value, str) else default
 
+    def section(self, key: str) -> Arguments:
+        """Return the arguments that are nested under a key, which may be none."""
+        value = self.get(key)
+        return Arguments(value if isinstance(value, dict) else None)
+
 
 @dataclass(frozen=True)
 class PluginOption:
@@ -111,6 +121,23 @@ class PluginOption:
 
 
 @dataclass(frozen=True)
+class MetricsSource:
+    """The section `metrics`. Only the type `prometheus` has an `address`; `prometheus_adaptor` asks the API server."""
+
+    type: str
+    address: Secret | None = None
+    interval: Duration = Duration.of_seconds(30)  # noqa: RUF009 - it is immutable
+    verify: bool = True
+
+    def to_document(self) -> dict[str, str]:
+        """Return the section as plain values, without credentials."""
+        document = {"type": self.type, "interval": str(self.interval)}
+        if self.address is not None:
+            document |= {"address": str(self.address), SKIP_VERIFY: str(not self.verify).lower()}
+        return document
+
+
+@dataclass(frozen=True)
 class VolcanoConf:
     """A validated scheduler.conf. `warnings` lists the parts of the file that have no effect."""
 
@@ -120,6 +147,8 @@ class VolcanoConf:
     warnings: tuple[str, ...] = field(default=(), compare=False)
     vendor_plugins: tuple[str, ...] = ()
     """The vendors' GPU and NPU plugins that the file lists and that Berth skips."""
+    metrics: MetricsSource | None = None
+    """Where the usage plugin reads load, if it is listed and has a source."""
 
     @property
     def plugins(self) -> tuple[PluginOption, ...]:
@@ -146,6 +175,8 @@ class VolcanoConf:
         }
         if self.configurations:
             document["configurations"] = [_entry(name, values, {}) for name, values in self.configurations.items()]
+        if self.metrics is not None:
+            document["metrics"] = self.metrics.to_document()
         return document
 
 

@@ -62,17 +62,23 @@ class Prometheus(LoadFeed):
         """Query the mean and standard deviation of the last 15 minutes."""
         del api
         now = time.time()
-        responses = [await self.endpoint.get("/api/v1/query", _Response, query=query) for query in QUERIES]
         problems: list[str] = []
-        nodes = await asyncio.to_thread(_loads, responses, problems)
+        results = [await query_ratios(self.endpoint, query, problems) for query in QUERIES]
+        nodes = await asyncio.to_thread(_loads, results)
         self.log_skipped(problems)
         if not nodes:
             raise FeedError(f"it has no usable samples: add recording rules for {CPU_SERIES} and {MEMORY_SERIES}")
         return Report(nodes, now)
 
 
-def _loads(responses: list[_Response], problems: list[str]) -> dict[str, Load]:
-    cpu, memory, cpu_deviation, memory_deviation = (_percentages(response, problems) for response in responses)
+async def query_ratios(endpoint: Endpoint, query: str, problems: list[str]) -> dict[str, float]:
+    """Return the ratios that a query yields, as percentages by instance. Raises FeedError."""
+    response = await endpoint.get("/api/v1/query", _Response, query=query)
+    return await asyncio.to_thread(_percentages, response, problems)
+
+
+def _loads(results: list[dict[str, float]]) -> dict[str, Load]:
+    cpu, memory, cpu_deviation, memory_deviation = results
     return {
         name: Load(
             cpu.get(name, math.nan),

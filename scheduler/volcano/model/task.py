@@ -60,6 +60,12 @@ class Task(msgspec.Struct, gc=False, eq=False, kw_only=True):
     """The number that ends a name of the form job-role-number."""
     annotations: tuple[tuple[str, str], ...] = ()
     """The pod's `PLUGIN_ANNOTATIONS`."""
+    role_is_label: bool = False
+    """Whether the role comes from a label, which task-topology does not read."""
+
+    def annotation(self, key: str) -> str:
+        """Return one of the `annotations`, or ""."""
+        return next((value for name, value in self.annotations if name == key), "")
 
     @property
     def gated(self) -> bool:
@@ -100,6 +106,7 @@ def new_task(pod: Pod, info: PodInfo) -> Task:
         preemptable=as_bool(annotations.get(PREEMPTABLE, labels.get(PREEMPTABLE, "true"))) is True,
         index=_integer(suffix, 64) if "-" in prefix else None,
         annotations=tuple([item for item in annotations.items() if item[0] in PLUGIN_ANNOTATIONS]),
+        role_is_label=not annotations.get(TASK_SPEC) and TASK_SPEC in labels,
     )
 
 

@@ -31,14 +31,31 @@ class Heap(Generic[T]):
             items[index], items[parent] = items[parent], item
             index = parent
 
+    def popleft(self) -> T:
+        """Remove and return the first item. Raises IndexError."""
+        items = self._items
+        first, items[0] = items[0], items[-1]
+        items.pop()
+        self._sift_down()
+        return first
+
     def drain(self) -> Iterator[T]:
         """Remove and yield the first item until none is left. Items may be pushed meanwhile."""
-        items = self._items
-        while items:
-            first, items[0] = items[0], items[-1]
-            items.pop()
-            self._sift_down()
-            yield first
+        while self._items:
+            yield self.popleft()
+
+    def copy(self) -> Heap[T]:
+        """Return an independent heap with the same layout."""
+        heap: Heap[T] = Heap(self._before, ())
+        heap._items = self._items.copy()
+        return heap
+
+    def __len__(self) -> int:
+        return len(self._items)
+
+    def __iter__(self) -> Iterator[T]:
+        """Yield the items in no particular order."""
+        return iter(self._items)
 
     def _sift_down(self) -> None:
         items, index = self._items, 0

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from collections import deque
 from functools import cache, cmp_to_key
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, Final, TypeAlias, TypeVar
 
 from scheduler.config.volcano.types import Switch
 from scheduler.volcano.model.task import TaskStatus
 from scheduler.volcano.session.heap import Heap
-from scheduler.volcano.session.plugin import JobOrder, Plugin, QueueOrder, TaskOrder, VictimQueueOrder
+from scheduler.volcano.session.plugin import JobOrder, Plugin, QueueOrder, TaskComparison, TaskOrder, VictimQueueOrder
 from scheduler.volcano.session.tiers import Hook, PluginCallError, call
 
 if TYPE_CHECKING:
@@ -22,6 +23,7 @@ if TYPE_CHECKING:
 
 P = TypeVar("P", bound=Plugin)
 JobKey = tuple[list[float], float, str]
+TaskQueue: TypeAlias = "deque[Task] | Heap[Task]"
 
 
 class Order:
@@ -41,6 +43,9 @@ class Order:
         self._job_keys: dict[Job, tuple[int, JobKey]] = {}
         self._job_order = Hook(conf, plugins, JobOrder, Switch.JOB_ORDER)
         self._task_order = Hook(conf, plugins, TaskOrder, Switch.TASK_ORDER)
+        ordering = {name: each for name, each in plugins.items() if isinstance(each, TaskOrder | TaskComparison)}
+        self._task_plugins = Hook(conf, ordering, Plugin, Switch.TASK_ORDER)
+        self._compares_tasks = any(isinstance(plugin, TaskComparison) for plugin in self._task_plugins.plugins)
         self._queue_order = Hook(conf, plugins, QueueOrder, Switch.QUEUE_ORDER)
         self._victim_queue_order = Hook(conf, plugins, VictimQueueOrder)
 
@@ -70,7 +75,13 @@ class Order:
 
     def tasks(self, tasks: Iterable[Task]) -> list[Task]:
         """Return tasks in order."""
-        return sorted(tasks, key=lambda task: (self._task_key(task), _by_index_or_age(task)))
+        if self._compares_tasks:
+            return sorted(tasks, key=cmp_to_key(self._compare_tasks))
+        return sorted(tasks, key=lambda task: (self._task_key(task), _TIE_BREAK(task)))
+
+    def queue(self, tasks: Iterable[Task]) -> TaskQueue:
+        """Return a queue of tasks that are already in order. It follows the changes that placements make to it."""
+        return Heap(lambda a, b: self._compare_tasks(a, b) < 0, tasks) if self._compares_tasks else deque(tasks)
 
     def victims(self, victims: Iterable[Task], preemptor: QueueInfo) -> Iterator[Task]:
         """Yield victims in the order of eviction, which is the reverse of the scheduling order."""
@@ -87,6 +98,17 @@ class Order:
 
     def _task_key(self, task: Task) -> list[float]:
         return self._answers(self._task_order, lambda plugin: plugin.task_key(task))
+
+    def _compare_tasks(self, left: Task, right: Task) -> int:
+        def compare(plugin: Plugin) -> float:
+            if isinstance(plugin, TaskOrder):
+                return plugin.task_key(left) - plugin.task_key(right)
+            return plugin.compare_tasks(left, right) if isinstance(plugin, TaskComparison) else 0
+
+        for order in self._answers(self._task_plugins, compare):
+            if order:
+                return -1 if order < 0 else 1
+        return _by_index_or_age(left, right)
 
     def _queue_before(self, left: QueueInfo, right: QueueInfo) -> bool:
         for order in self._answers(self._queue_order, lambda plugin: plugin.compare_queues(left, right)):
@@ -111,8 +133,10 @@ class Order:
         return answers
 
 
-@cmp_to_key
 def _by_index_or_age(left: Task, right: Task) -> int:
     if left.index is not None and right.index is not None and left.index != right.index:
         return left.index - right.index
     return -1 if (left.pod.created, left.uid) < (right.pod.created, right.uid) else 1
+
+
+_TIE_BREAK: Final = cmp_to_key(_by_index_or_age)
