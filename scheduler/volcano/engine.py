@@ -138,6 +138,8 @@ class Engine:
             session.result.queues = queue_results(session)
             session.close_plugins()
         result = session.result
+        for placement in () if dry_run else result.binds.values():
+            cache.jobs[placement.job].was_bound = True
         result.shared_queues = cache.shared_queues()
         result.uid, result.skipped, result.seconds = str(uuid.uuid4()), skipped, time.perf_counter() - started
         self._report_ungrouped(result, session.now)
@@ -164,6 +166,7 @@ def _return_to_pending(jobs: Iterable[Job]) -> None:
 def _count_in_flight(session: Session, evicting: Iterable[str], admitted: Iterable[str]) -> None:
     """Apply the admissions, binds and evictions that the watch has not confirmed yet."""
     for job in filter(None, map(session.jobs.get, admitted)):
+        job.was_bound = True
         if job.is_pending() and not job.error:
             job.phase = INQUEUE
     for uid, pod in session.state.assumed.items():

@@ -22,7 +22,7 @@ from scheduler.framework.explain.wording import count
 from scheduler.framework.status import PluginError
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Mapping, Sequence
+    from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
     from scheduler.cache.pods import PodInfo
     from scheduler.cache.state import ClusterState
@@ -36,8 +36,8 @@ class Misfit(NamedTuple):
 
     `pending` are the members that are not bound. `requests` are the member's amounts, and `demand` is the number of
     waiting pods that may take new nodes. `domain` is the value of `topology_key` in which the members were tried, or
-    None for all nodes. `daemons` are pending DaemonSet pods with their nodes' names, which show what a new node would
-    get.
+    None for all nodes; `nodes` names its nodes if no label selects them. `daemons` are pending DaemonSet pods with
+    their nodes' names, which show what a new node would get.
     """
 
     pod: PodInfo
@@ -48,6 +48,7 @@ class Misfit(NamedTuple):
     topology_key: str = ""
     domain: str | None = None
     daemons: Sequence[PodInfo] = ()
+    nodes: Collection[str] = ()
 
 
 class _DomainSurvey(Survey):
@@ -103,12 +104,19 @@ def surveyed(
         if misfit.domain is None:
             yield verifier, verifier.survey()
             return
-        column = state.nodes.labels(misfit.topology_key)
-        ids = [index for index, value in enumerate(column.values) if value == misfit.domain]
-        survey = _DomainSurvey(state, verifier.profile, misfit.pod, np.isin(column.ids[: state.nodes.size], ids))
+        survey = _DomainSurvey(state, verifier.profile, misfit.pod, _domain_mask(state, misfit))
         survey.errors = verifier.errors
         survey.refine()
         yield verifier, survey
+
+
+def _domain_mask(state: ClusterState, misfit: Misfit) -> Mask:
+    table = state.nodes
+    if misfit.nodes:
+        return np.isin(np.arange(table.size), [table.rows[name] for name in misfit.nodes if name in table.rows])
+    column = table.labels(misfit.topology_key)
+    ids = [index for index, value in enumerate(column.values) if value == misfit.domain]
+    return np.isin(column.ids[: table.size], ids)
 
 
 def misfit_facts(

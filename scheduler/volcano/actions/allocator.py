@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import deque
 from functools import partial
 from typing import TYPE_CHECKING
 
@@ -19,6 +18,7 @@ if TYPE_CHECKING:
     from scheduler.volcano.model.job import Job
     from scheduler.volcano.model.subgroups import SubGroup
     from scheduler.volcano.model.task import Task
+    from scheduler.volcano.session.order import TaskQueue
     from scheduler.volcano.session.session import Session
 
 
@@ -28,7 +28,7 @@ class Allocator:
     def __init__(self, session: Session) -> None:
         self._session = session
         self._placer = TaskPlacer(session)
-        self._untried: dict[Job, deque[Task]] = {}
+        self._untried: dict[Job, TaskQueue] = {}
         self._worksheets: dict[Job, Worksheet] = {}
 
     def turn(self, job: Job) -> bool:
@@ -57,7 +57,7 @@ class Allocator:
         if job.sub_groups is not None and (job.sub_groups.policies or self._has_limit(job)):
             self._worksheets[job] = Worksheet(self._session, job)
         else:
-            self._untried[job] = deque(placeable_tasks(self._session, job))
+            self._untried[job] = self._session.order.queue(placeable_tasks(self._session, job))
         if job.sub_groups is not None and (reason := self._why_unconfined(job)):
             message = f"the hard network topology has no effect: {reason}"
             self._session.result.events.append(GroupEvent(job.key, "Warning", "TopologyIgnored", message))
@@ -71,7 +71,7 @@ class Allocator:
         hard = any(each.mode == HARD for each in job.topologies())
         return f"the scheduler's conf does not list the plugin {NETWORK_TOPOLOGY}" if hard else ""
 
-    def _place_tasks(self, statement: Statement, tasks: deque[Task]) -> None:
+    def _place_tasks(self, statement: Statement, tasks: TaskQueue) -> None:
         """Place tasks of a job that has no worksheet."""
         self._placer.place(statement, tasks, Scope())
 
@@ -102,7 +102,7 @@ class Allocator:
         """Place a sub-group's tasks. Return the untried ones, or None if the attempt has to be discarded."""
         session, job, sub_group = self._session, sheet.job, scope.sub_group
         assert sub_group is not None
-        tasks = deque(sheet.tasks[sub_group])
+        tasks = session.order.queue(sheet.tasks[sub_group])
         session.notes[job.key].forget(tasks)
         self._placer.place(attempt, tasks, scope)
         enough = session.tiers.sub_group_ready(job, sub_group) or session.tiers.sub_group_pipelined(job, sub_group)

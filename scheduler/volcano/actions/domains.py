@@ -33,11 +33,15 @@ class DomainChoice:
         self._room = Room(session)
 
     def location(self, sheet: Worksheet, part: SubGroup | None) -> int:
-        """Return the domain that the session chose, or else the one around the pods that are already placed."""
+        """Return the domain that the session chose, or else the one around the pods that are already placed.
+
+        Volcano finds only the pods of sub-groups that have a topology. Once a job was scheduled, all of them count.
+        """
         if part not in sheet.locations:
             job = sheet.job
             assert job.sub_groups is not None
-            tracked = [each for each in ([part] if part else job.sub_groups) if each.topology is not None]
+            counts_all = part is None and job.was_scheduled()
+            tracked = [each for each in ([part] if part else job.sub_groups) if counts_all or each.topology is not None]
             tasks = (task for each in tracked for task in each.tasks.values())
             sheet.locations[part] = self._network.location(tasks)
         return sheet.locations[part]

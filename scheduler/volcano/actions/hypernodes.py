@@ -25,12 +25,12 @@ from scheduler.volcano.session.statement import Statement
 from scheduler.volcano.topology.tree import NO_DOMAIN, ROOT, Domains
 
 if TYPE_CHECKING:
-    from collections import deque
     from collections.abc import Iterator, Sequence
 
     from scheduler.volcano.model.job import Job
     from scheduler.volcano.model.subgroups import SubGroup
     from scheduler.volcano.model.task import Task
+    from scheduler.volcano.session.order import TaskQueue
     from scheduler.volcano.session.session import Session
     from scheduler.volcano.session.statement import Step
     from scheduler.volcano.topology.network import Network
@@ -89,13 +89,13 @@ class HyperNodeAllocator(Allocator):
                     return f'no HyperNode has the tier name "{name}"'
         return ""
 
-    def _place_tasks(self, statement: Statement, tasks: deque[Task]) -> None:
+    def _place_tasks(self, statement: Statement, tasks: TaskQueue) -> None:
         job = statement.job
-        if job.sub_groups is None or not tasks:
+        if job.sub_groups is None or not job.tasks:
             super()._place_tasks(statement, tasks)
             return
         running = (task for task in job.tasks.values() if task not in self._session.notes[job.key].attempts)
-        with self._network.anchored(job.sub_groups.of(tasks[0]), self._network.location(running)) as anchor:
+        with self._network.anchored(next(iter(job.sub_groups)), self._network.location(running)) as anchor:
             self._placer.place(statement, tasks, Scope(on_placed=anchor.add))
 
     def _place_group(self, statement: Statement, sheet: Worksheet) -> Worksheet | None:

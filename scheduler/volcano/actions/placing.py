@@ -9,7 +9,6 @@ from scheduler.volcano.actions.search import ERROR_CACHE, NodeSearch
 from scheduler.volcano.model.task import TaskStatus
 
 if TYPE_CHECKING:
-    from collections import deque
     from collections.abc import Callable
 
     from scheduler.volcano.model.job import Job
@@ -17,6 +16,7 @@ if TYPE_CHECKING:
     from scheduler.volcano.model.subgroups import SubGroup
     from scheduler.volcano.model.task import Task
     from scheduler.volcano.nodes.fit import Fit, Rejection
+    from scheduler.volcano.session.order import TaskQueue
     from scheduler.volcano.session.session import Session
     from scheduler.volcano.session.statement import Statement
 
@@ -39,7 +39,7 @@ class TaskPlacer:
         self._replicas: ReplicaSearch | None = None
         self._scope = Scope()
 
-    def place(self, statement: Statement, tasks: deque[Task], scope: Scope) -> None:
+    def place(self, statement: Statement, tasks: TaskQueue, scope: Scope) -> None:
         """Take tasks from the queue and place them, until their sub-group or job is ready or cannot become so."""
         self._role_fits.clear()
         if scope.outside or self._scope.outside:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from scheduler.api.hypernodes import HYPER_NODES
 from scheduler.api.objects import Pod
 from scheduler.api.volcano import COMPLETED, PENDING
 from scheduler.explain.groups import ADMITTED, FITS, GATED, NOT_TRIED, PIPELINED, PLACED, SCHEDULED, UNSCHEDULABLE
@@ -13,7 +14,7 @@ from scheduler.gangs.explain.members import member_views
 from scheduler.gangs.explain.misfit import Misfit
 from scheduler.volcano.explain.queues import amounts, lineage
 from scheduler.volcano.model.resource import Resource
-from scheduler.volcano.model.result import INVALID_HIERARCHY
+from scheduler.volcano.model.result import INVALID_HIERARCHY, TOPOLOGY
 from scheduler.volcano.model.task import TaskStatus
 
 if TYPE_CHECKING:
@@ -68,12 +69,16 @@ class Outcome:
         states = {task.uid: self.state_of(task)[0] for task in self.pending}
         task = min(self.pending, key=lambda t: (states[t.uid] != UNSCHEDULABLE, states[t.uid] == FITS), default=None)
         pod = task.pod if task else state.info(Pod())
+        closest = next((hold for hold in self.holds if hold.domain), None)
         return Misfit(
             pod,
             pending=[other.pod for other in self.pending],
             peers=[(one.pod, one.node) for one in self.waiting.values() if one.node and one.pod.uid != pod.uid],
             requests=amounts(task.request) if task else {},
             demand=sum(max(len(job.waiting), job.unready, 1) for job in self.session.jobs.values()),
+            topology_key=HYPER_NODES.resource.kind if closest else "",
+            domain=closest.domain if closest else None,
+            nodes=closest.nodes if closest else (),
         )
 
     def places(self, task: Task) -> bool:
@@ -116,8 +121,17 @@ class Outcome:
         if set(states) <= {NOT_TRIED, GATED}:
             return f"{job.key} cannot start"
         fit = self.fit
-        roles = "" if fit < self._needed else ", but not enough for each role in minTaskMember"
-        return f"{job.key} cannot start: it needs {count(self._needed, 'member')}, and {fit} found room{roles}"
+        return f"{job.key} cannot start: it needs {count(self._needed, 'member')}, and {fit} found room{self._but(fit)}"
+
+    def _but(self, fit: int) -> str:
+        """Return why the members that found room do not suffice although there are minMember of them, or ""."""
+        if fit < self._needed:
+            return ""
+        if any(hold.limit == TOPOLOGY for hold in self.holds):
+            return ", but its network topology is not met"
+        if self.job.sub_groups is not None and self.job.sub_groups.policies:
+            return ", but not in enough complete sub-groups"
+        return ", but not enough for each role in minTaskMember"
 
     def state_of(self, task: Task) -> tuple[str, str]:
         """Return a member's state, as in `Members`, and the reason for it."""

@@ -11,6 +11,7 @@ from scheduler.volcano.explain.cluster_changes import cluster_candidates
 from scheduler.volcano.explain.object_changes import group_candidates, queue_candidates, quota_candidates
 from scheduler.volcano.explain.outcome import Outcome
 from scheduler.volcano.explain.queues import queue_views
+from scheduler.volcano.explain.topology_changes import topology_candidates
 from scheduler.volcano.explain.trial import dry_run
 
 if TYPE_CHECKING:
@@ -52,6 +53,7 @@ class Search(ChangeSearch[Outcome]):
         candidates = [
             *queue_candidates(outcome, queue_views(self._runner, outcome.session)),
             *quota_candidates(outcome, self._state),
+            *topology_candidates(outcome, self._state),
             *group_candidates(outcome, self._state),
             *cluster_candidates(outcome, self._state, self._runner.engine.profile, self.notes, daemons),
         ]

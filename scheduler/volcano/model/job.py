@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 from scheduler.api.quantity import parse
 from scheduler.api.resource_names import EPHEMERAL_STORAGE
 from scheduler.api.times import parse_time
-from scheduler.api.volcano import DEFAULT_QUEUE, INQUEUE, PENDING, RUNNING, PodGroup
+from scheduler.api.volcano import DEFAULT_QUEUE, INQUEUE, PENDING, RUNNING, SCHEDULED, PodGroup
 from scheduler.volcano.model.resource import EMPTY, MAX_AMOUNT, Resource
 from scheduler.volcano.model.subgroups import READY_STATUSES, SubGroup, SubGroups, counts_as_ready
 from scheduler.volcano.model.task import ALLOCATED_STATUSES, TaskStatus
@@ -74,6 +74,8 @@ class Job:
         self.pending_best_effort = 0
         self.sub_groups: SubGroups | None = None
         """None unless the group has sub-group policies or a network topology."""
+        self.was_bound = False
+        """Whether this process has bound members, or has taken over a gang that was partly bound."""
         self.group = NO_GROUP
         self.set_group(NO_GROUP)
 
@@ -198,6 +200,10 @@ class Job:
     def scheduled_count(self) -> int:
         """The number of tasks that are bound, running or finished."""
         return self.count(TaskStatus.BOUND, TaskStatus.RUNNING, TaskStatus.SUCCEEDED, TaskStatus.FAILED)
+
+    def was_scheduled(self) -> bool:
+        """Return whether a scheduler is known to have placed members: this one, or one that wrote the condition."""
+        return self.was_bound or any(condition.type == SCHEDULED for condition in self.group.status.conditions)
 
     def is_pending(self) -> bool:
         """Return whether the group still has to be enqueued."""

@@ -14,11 +14,28 @@ from scheduler.volcano.topology.tree import Tree
 
 if TYPE_CHECKING:
     from scheduler.api.hypernodes import HyperNodeSpec
+    from scheduler.cache.objects import ObjectStore
     from scheduler.cache.state import ClusterState
 
 log = logging.getLogger(__name__)
 
 MAX_TIER: Final = 1000
+
+
+def read_specs(store: ObjectStore) -> tuple[dict[str, HyperNodeSpec], list[str]]:
+    """Return the specs of the HyperNodes by name, and what is wrong with each one that cannot be used."""
+    specs, unreadable = {}, []
+    for stored in store.all(HYPER_NODES.key):
+        try:
+            spec = HYPER_NODES.read(stored).spec
+        except ValueError as exc:
+            unreadable.append(str(exc))
+            continue
+        if 0 <= spec.tier <= MAX_TIER:
+            specs[stored.metadata.name] = spec
+        else:
+            unreadable.append(f"{stored.metadata.name}: its tier is not between 0 and {MAX_TIER}")
+    return specs, sorted(unreadable)
 
 
 class HyperNodeSource(Plugin):
@@ -59,17 +76,7 @@ class HyperNodeSource(Plugin):
         store = self._state.objects
         if (version := store.version(HYPER_NODES.key)) == self._objects_version:
             return
-        specs, unreadable = {}, []
-        for stored in store.all(HYPER_NODES.key):
-            try:
-                spec = HYPER_NODES.read(stored).spec
-            except ValueError as exc:
-                unreadable.append(str(exc))
-                continue
-            if 0 <= spec.tier <= MAX_TIER:
-                specs[stored.metadata.name] = spec
-            else:
-                unreadable.append(f"{stored.metadata.name}: its tier is not between 0 and {MAX_TIER}")
+        specs, self.unreadable = read_specs(store)
         if specs != self._specs:
             self._specs, self._tree = specs, None
-        self.unreadable, self._objects_version = sorted(unreadable), version
+        self._objects_version = version

@@ -40,9 +40,9 @@ async def test_a_group_without_pods_only_has_to_be_enqueued():
     ]
 
 
-async def test_an_unsupported_field_is_the_blocker():
+async def test_an_invalid_field_is_the_blocker():
     rig = ExplainRig(8)
-    rig.add_gang("g", 1, networkTopology={"mode": "hard"})
+    rig.add_gang("g", 1, networkTopology={"mode": "strict"})
     view = rig.explain()
     assert (view.result, view.tried) == ("Unschedulable", 0)
     assert "networkTopology" in view.blockers[0].sentence

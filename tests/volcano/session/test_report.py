@@ -21,9 +21,14 @@ def test_a_gang_that_does_not_fit_gets_volcanos_message() -> None:
 
 @pytest.mark.parametrize(
     "spec",
-    [{"networkTopology": {}}, {"subGroupPolicy": [{}]}, {"minResources": {"cpu": "-1"}}, {"minTaskMember": {"w": -1}}],
+    [
+        {"networkTopology": {"mode": "x"}},
+        {"subGroupPolicy": [{"subGroupSize": "2"}]},
+        {"minResources": {"cpu": "-1"}},
+        {"minTaskMember": {"w": -1}},
+    ],
 )
-def test_an_unsupported_or_invalid_group_is_held_with_the_field_name(spec: dict[str, Any]) -> None:
+def test_an_invalid_group_is_held_with_the_field_name(spec: dict[str, Any]) -> None:
     bench = Bench(2)
     bench.group("a", 1, member("a0"), **spec)
     bench.group("b", 1, member("b0"))
