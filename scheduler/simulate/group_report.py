@@ -36,3 +36,13 @@ class GroupReport(msgspec.Struct, frozen=True):
     evictions: tuple[EvictedPod, ...]
     scores: dict[str, dict[str, dict[str, float]]] = {}
     """For each scored pod, the scores of its node and the next best, by node and plugin."""
+
+
+class RoomLimits(msgspec.Struct, frozen=True):
+    """What a Volcano profile requires of the room for some pods, beyond their requests.
+
+    If there are `domains`, all pods need nodes with the same value in it. `unsearched` names further requirements.
+    """
+
+    domains: dict[str, str] | None = None
+    unsearched: tuple[str, ...] = ()

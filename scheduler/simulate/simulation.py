@@ -21,6 +21,7 @@ from scheduler.simulate.decisions import Decisions, PodDecision, unlogged
 from scheduler.simulate.devices.problems import claim_findings
 from scheduler.simulate.devices.stand_in import DeviceStandIn
 from scheduler.simulate.findings import Finding, FindingKind
+from scheduler.simulate.group_report import RoomLimits
 from scheduler.simulate.loop.controller_view import ControllerView
 from scheduler.simulate.loop.drains import Drains
 from scheduler.simulate.loop.fates import Fates
@@ -267,6 +268,11 @@ class Simulation:
     def _plugin_findings(self) -> list[Finding]:
         notes = dict.fromkeys((plugin.name, note) for plugin in self._plugins for note in plugin.simulation_notes())
         return [Finding(FindingKind.NOT_SIMULATED, name, note) for name, note in notes]
+
+    def room_limits(self, pods: Sequence[Pod]) -> RoomLimits:
+        """Return what a Volcano profile requires of the room for pending pods."""
+        del pods
+        return RoomLimits()
 
     def _device_findings(self) -> list[Finding]:
         return [*claim_findings(self.cluster, self.foreign), *self.devices.findings()]

@@ -94,6 +94,8 @@ class World:
         self.rollouts: dict[WorkloadKey, Workload] = {}
         self.waits_for: dict[Key, Key] = {}
         self.added_nodes = 0
+        self.original_nodes: dict[str, str] = {}
+        """The node that each added node is a copy of."""
         self._indexes: dict[object, Any] = {}
         self._uid_count = 0
         self._numbers: dict[tuple[type[Model], str, str], int] = {}

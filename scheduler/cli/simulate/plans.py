@@ -116,7 +116,8 @@ async def _make_room(
         raise UsageError(f"--make-room: no profile has the schedulerName {name}; pass it with --config")
     if goal.is_new:
         setting.manifests.notes.append(f"The plan assumes that {goal.title} is applied first, and does not preempt.")
-    planner = RoomMaking(rehearsal, rules, simulation.scheduler.profiles, pending, setting.manifests.objects)
+    limits = simulation.room_limits(pending)
+    planner = RoomMaking(rehearsal, rules, simulation.scheduler.profiles, pending, setting.manifests.objects, limits)
     return await planner.plan(goal.title, progress)
 
 

@@ -22,6 +22,7 @@ from scheduler.framework.explain.survey import Survey
 from scheduler.framework.vector.node_match import SelectorMatch
 from scheduler.simulate.findings import abbreviated, counted
 from scheduler.simulate.gang_kinds import groups_of
+from scheduler.simulate.group_report import RoomLimits
 from scheduler.simulate.plans.commands import cordons, drain
 from scheduler.simulate.plans.plan import RUNS, Move, Plan, Step
 from scheduler.simulate.plans.room_devices import DeviceTrials
@@ -74,7 +75,9 @@ class RoomMaking:
         profiles: Mapping[str, Profile],
         goal: Sequence[Pod],
         given: Iterable[Model],
+        limits: RoomLimits | None = None,
     ) -> None:
+        self._limits = limits or RoomLimits()
         self._rehearsal, self._profiles, self._goal = rehearsal, profiles, goal
         running = {(key_of(pod), pod.spec.node_name) for pod in given if isinstance(pod, Pod)}
         table = rehearsal.state.nodes
@@ -138,10 +141,13 @@ class RoomMaking:
         """Return the goal's obstacles that a move could remove, but that the search ignores."""
         rejecting = {name for pod in self._goal for name in self._survey(pod).codes}
         found = [words for name, words in _UNSEARCHED.items() if name in rejecting]
+        found += self._limits.unsearched
         return found if self._sees_all else [*found, "devices that several nodes can use"]
 
     def _topology_domains(self) -> list[str | None]:
         """Return each row's value of the goal's topology key, None if it lacks one, and "" if there is no key."""
+        if (domains := self._limits.domains) is not None:
+            return [domains.get(self._names.get(row, "")) for row in range(self._size)]
         world = self._rehearsal.world
         groups = {(key_of(pod)[0], groups_of(pod).get(KUBERNETES_GANGS, "")) for pod in self._goal}
         stored = world.of(POD_GROUPS.resource.type).get(groups.pop()) if len(groups) == 1 else None

@@ -9,15 +9,17 @@ from typing import TYPE_CHECKING, Any, Final
 from msgspec.structs import replace
 
 from scheduler.api.conditions import is_terminal, is_terminating
+from scheduler.api.hypernodes import HARD
 from scheduler.api.objects import Pod
 from scheduler.api.times import format_time
 from scheduler.assembly.build import assemble
 from scheduler.assembly.errors import ManifestError
 from scheduler.client.kinds import PODS, resource_for_kind
+from scheduler.config.volcano.catalog import NETWORK_TOPOLOGY
 from scheduler.simulate.admission import admitted
 from scheduler.simulate.decisions import EVICTED, LOST
 from scheduler.simulate.findings import Finding, FindingKind
-from scheduler.simulate.group_report import EvictedPod, GroupReport
+from scheduler.simulate.group_report import EvictedPod, GroupReport, RoomLimits
 from scheduler.simulate.simulation import Simulation
 from scheduler.simulate.volcano import report
 from scheduler.simulate.volcano.job_controller import JobController
@@ -40,7 +42,7 @@ from scheduler.volcano.runner import VolcanoRunner, runner_of
 
 if TYPE_CHECKING:
     from collections import Counter
-    from collections.abc import Iterable, Iterator
+    from collections.abc import Iterable, Iterator, Sequence
 
     from scheduler.config.types import KubeSchedulerConfiguration
     from scheduler.config.volcano.types import VolcanoConf
@@ -90,6 +92,7 @@ class VolcanoSimulation(Simulation):
         self._evictions: dict[str, EvictedPod] = {}
         self._last = SessionResult()
         self._top_scores: dict[str, dict[str, dict[str, float]]] = {}
+        self._original_nodes = world.original_nodes
         self._job_findings_from = len(given.findings) if given is not None else 0
         super().__init__(world.objects(), config, **(options | {"world": None if given is None else world}))
 
@@ -113,6 +116,25 @@ class VolcanoSimulation(Simulation):
         super().prepare()
         self.create_job_pods(before_enqueue=True)
 
+    def room_limits(self, pods: Sequence[Pod]) -> RoomLimits:
+        """Return the HyperNodes that the pods' gang must stay in, and what else the Volcano plugins require of them."""
+        engine, keys = self.runner.engine, set(map(job_key, pods))
+        jobs = [job for key in keys if key and (job := self.runner.cache.jobs.get(key))]
+        domains, unsearched = None, []
+        if jobs and self._conf.plugin(NETWORK_TOPOLOGY):
+            from scheduler.simulate.volcano.network import job_domains
+
+            domains = job_domains(engine, self.scheduler.state.nodes, jobs[0]) if len(keys) == 1 else None
+            policies = (policy for job in jobs if job.sub_groups for policy in job.sub_groups.policies)
+            if any(policy.network_topology for policy in policies):
+                unsearched.append("the network topology of sub-groups")
+            elif domains is None and any(each.mode == HARD for job in jobs for each in job.topologies()):
+                unsearched.append("network topology")
+        allocator: Any = engine.profile.plugins.get("deviceshare")
+        if allocator and any(allocator.asks(task.pod) for job in jobs for task in job.tasks.values()):
+            unsearched.append("the shares on single vGPU cards")
+        return RoomLimits(domains, tuple(unsearched))
+
     def _group_steps(self) -> list[Step]:
         return [self._run_controllers, self._run_session]
 
@@ -129,6 +151,10 @@ class VolcanoSimulation(Simulation):
         if self._idle_sessions >= _MAX_IDLE_SESSIONS and self.runner.retries.next_due == math.inf:
             message = f"the phases of its PodGroups still changed after the limit of {_MAX_IDLE_SESSIONS} idle sessions"
             self.findings.append(Finding(FindingKind.UNSETTLED, f"schedulerName {self._name}", message))
+        if self._conf.plugin(NETWORK_TOPOLOGY):
+            from scheduler.simulate.volcano.network import network_findings
+
+            self.findings += network_findings(self.runner.engine, self._original_nodes)
         uncreated = list(self.jobs.uncreated(self.cluster))
         pods = [pod for pod in self.cluster.list(PODS) if not (is_terminal(pod) or is_terminating(pod))]
         members = (pod for pod in pods if key_of(pod) in self._members)

@@ -69,6 +69,7 @@ class AddNodes(msgspec.Struct, frozen=True):
         added = [_new_node(model, world.free_name(Node, "", stem), world.uid()) for _ in range(self.count)]
         for each in added:
             world.put(each)
+            world.original_nodes[each.metadata.name] = node.metadata.name
         add_node_storage(world, node, added)
         add_node_devices(world, node, added)
         node_pods = [pod for pod in node_pods if _copy_to_nodes(world, pod, added)]

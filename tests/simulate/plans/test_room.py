@@ -9,8 +9,10 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from scheduler.config.volcano.load import DEFAULT_CONF
 from tests.simulate.plans.objects import GANGS, HALF_FULL, gang, pending
 from tests.simulate.plans.test_consolidation import PINNED, Object, budget, node, pod, write
+from tests.simulate.volcano import gangs
 
 if TYPE_CHECKING:
     from tests.cli.runs import Run
@@ -121,3 +123,29 @@ def test_counts_agree_with_brute_force(run: Run) -> None:
         else:
             assert (fewest is None) == plan["summary"].startswith("No allowed moves")
     assert proven >= {0, 1, 2}
+
+
+def racked(run: Run, spec: Object) -> Object:
+    """Plan for two pods of 8 CPUs with this PodGroup. Each of two racks has one free node and one with a small pod."""
+    conf = run.write("conf", f"{DEFAULT_CONF}      - name: network-topology-aware\n")
+    objects = [node(f"{rack}{number}") for rack in "ab" for number in (0, 1)]
+    objects += [pod(f"small-{rack}", f"{rack}1", 1) for rack in "ab"]
+    for rack in "ab":
+        members = [{"type": "Node", "selector": {"regexMatch": {"pattern": f"^{rack}"}}}]
+        objects.append(
+            gangs.manifest("topology.volcano.sh/v1alpha1", "HyperNode", rack, spec={"tier": 1, "members": members})
+        )
+    pods = [gangs.with_meta(gangs.pod(f"g-{index}", "g", 8), labels={"part": "0"}) for index in range(2)]
+    return room_plan(run, objects, [gangs.group("g", 2, **spec), *pods], f"--volcano-conf={conf}")
+
+
+def test_a_volcano_gang_gets_its_room_in_one_hyper_node(run: Run) -> None:
+    assert "needs no moves" in racked(run, {})["summary"]
+    plan = racked(run, {"networkTopology": {"highestTierAllowed": 1}})
+    assert (plan["moves"], plan["provenMinimum"]) == (1, True)
+
+
+def test_a_plan_says_that_it_ignores_the_topology_of_sub_groups(run: Run) -> None:
+    policy = {"subGroupSize": 2, "matchLabelKeys": ["part"], "networkTopology": {"highestTierAllowed": 1}}
+    plan = racked(run, {"subGroupPolicy": [policy]})
+    assert "because of the network topology of sub-groups" in plan["summary"]
