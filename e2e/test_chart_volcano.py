@@ -72,6 +72,40 @@ def test_only_a_listed_plugin_gets_its_permissions(helm: Helm, tmp_path: Path, c
     ) == granted
 
 
+SHARE = DEFAULT_CONF + "      - {name: deviceshare, arguments: {%s}}\n"
+USAGE = DEFAULT_CONF + "      - name: usage\nmetrics: {type: %s, address: 'http://127.0.0.1:9'}\n"
+
+
+@pytest.mark.parametrize(
+    ("conf", "added"),
+    [
+        (TOPOLOGY, {"hypernodes"}),
+        (SHARE % "deviceshare.NodeLockEnable: true", set()),
+        (SHARE % "deviceshare.VGPUEnable: true", {"configmaps"}),
+        (SHARE % "deviceshare.VGPUEnable: 'True', deviceshare.KnownGeometriesCMName: mine", {"configmaps"}),
+        (SHARE % "deviceshare.VGPUEnable: true, deviceshare.NodeLockEnable: true", {"configmaps", "nodes"}),
+        (USAGE % "prometheus", set()),
+        (USAGE % "prometheus_adaptor", {"nodes/node_cpu_usage_avg", "nodes/node_memory_usage_avg"}),
+    ],
+    ids=range(7),
+)
+def test_role_has_the_rules_that_the_plugins_declare(
+    helm: Helm, tmp_path: Path, capsys: pytest.CaptureFixture[str], conf: str, added: set[str]
+) -> None:
+    file = written(tmp_path, conf)
+    assert main(["config", "rbac", f"--volcano-conf={file}"]) == 0
+    declared = yaml.safe_load(capsys.readouterr().out)["rbac"]["extraRules"]
+    renders = (helm.render(ENABLED), helm.render(ENABLED, f"--set-file=volcano.conf={file}"))
+    before, after = (one(items, "ClusterRole", "kube-system:berth") for items in renders)
+    assert allowed(after) == allowed(before) | allowed({"rules": declared})
+    assert {resource for _, resource, _ in allowed(after) - allowed(before)} == added
+    ours, theirs = (
+        [rule["resourceNames"] for rule in rules if "configmaps" in rule["resources"]]
+        for rules in (declared, after["rules"])
+    )
+    assert ours == theirs
+
+
 def test_conf_is_passed_verbatim_and_restarts_no_pod(helm: Helm, tmp_path: Path) -> None:
     text = '  # indented\r\nactions: "allocate"\r\n'
     file = tmp_path / "scheduler.conf"

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from e2e.perf.volcano_features import ASSIGNED, gang, violations
+from e2e.perf.volcano_features import ASSIGNED, gang, main, violations
 
 
 def placed(feature: str, nodes: list[int], cards: list[str] | None = None) -> list[dict[str, Any]]:
@@ -34,3 +34,8 @@ def placed(feature: str, nodes: list[int], cards: list[str] | None = None) -> li
 )
 def test_wrong_placements_are_found(pods: list[dict[str, Any]], found: str) -> None:
     assert next(violations(pods, topology=True), "") == found
+
+
+def test_both_features_place_every_pod_correctly(capsys: pytest.CaptureFixture[str]) -> None:
+    assert main(["--nodes=400", "--gangs=3", "--rounds=1"]) == 0
+    assert [line.split()[1] for line in capsys.readouterr().out.splitlines()[2:]] == ["topology", "vgpu"]

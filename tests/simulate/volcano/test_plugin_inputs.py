@@ -24,6 +24,7 @@ if TYPE_CHECKING:
 
 CONFS = {
     "plain": DEFAULT_CONF,
+    "usage": DEFAULT_CONF + "      - name: usage\nmetrics: {type: prometheus_adaptor}\n",
     "topology": f"{DEFAULT_CONF}      - name: network-topology-aware\n",
     "vgpu": DEFAULT_CONF
     + "      - {name: deviceshare, arguments: {deviceshare.VGPUEnable: true, deviceshare.NodeLockEnable: true}}\n",
@@ -235,3 +236,11 @@ async def test_only_the_named_config_map_is_read_from_a_cluster(tmp_path: Path) 
     assert [(each.path, each.query["fieldSelector"]) for each in server.requests] == [
         (path, "metadata.name=volcano-vgpu-device-config")
     ]
+
+
+def test_node_metrics_replace_the_source_of_usage(run: Inputs) -> None:
+    busy = manifest("metrics.k8s.io/v1beta1", "NodeMetrics", "n", usage={"cpu": "3900m", "memory": "1Gi"})
+    assert run.nodes(run.file(node(), pod("p")), "usage") == ["n"]
+    assert any("NodeMetrics" in text for text in run.findings())
+    for source in (run.file(node(), pod("p"), busy), run.snapshot("usage", node(), pod("p"), busy)):
+        assert run.nodes(source, "usage") == [""]
