@@ -57,12 +57,12 @@ class Choice(NamedTuple):
 def allowed_cards(cards: Amounts, types: Iterable[str], restrictions: Restrictions) -> Iterator[tuple[Mask, str]]:
     """Yield the conditions on a card's type and UUID, for `Offer.allowed`. `types` are the ledger's."""
     by_type = np.array([restrictions.allows_type(card_type) for card_type in types])
-    named = vgpu.USE_TYPE if restrictions.use_types else vgpu.AVOID_TYPE if restrictions.avoid_types else ""
+    named = restrictions.type_source
     yield by_type[cards[TYPE]], f"of a type that {named} allows" if named else "from NVIDIA"
-    if restrictions.use_uuids:
-        yield np.isin(cards[UUID], list(map(hash, restrictions.use_uuids))), f"that {vgpu.USE_UUID} allows"
-    if restrictions.avoid_uuids:
-        yield ~np.isin(cards[UUID], list(map(hash, restrictions.avoid_uuids))), f"that {vgpu.AVOID_UUID} allows"
+    if len(restrictions.use_uuids):
+        yield _among(cards[UUID], restrictions.use_uuids), f"that {vgpu.USE_UUID} allows"
+    if len(restrictions.avoid_uuids):
+        yield ~_among(cards[UUID], restrictions.avoid_uuids), f"that {vgpu.AVOID_UUID} allows"
 
 
 def choose(offer: Offer, asks: Sequence[Ask], policy: str, *, explain: bool = False) -> Choice:
@@ -98,6 +98,11 @@ def choose(offer: Offer, asks: Sequence[Ask], policy: str, *, explain: bool = Fa
             used[MEMORY][rows, picks] = after[rows, picks]
             used[CORES][rows, picks] += ask.cores
     return choice
+
+
+def _among(values: Amounts, ordered: Amounts) -> Mask:
+    found: Mask = ordered.take(ordered.searchsorted(values), mode="clip") == values
+    return found
 
 
 def _room(ask: Ask, cards: Amounts, used: Amounts, memory_after: Amounts) -> Iterator[tuple[Mask, str]]:

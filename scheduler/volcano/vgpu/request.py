@@ -5,6 +5,9 @@ from __future__ import annotations
 from functools import lru_cache
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+import numpy as np
+import numpy.typing as npt
+
 from scheduler.api import vgpu
 from scheduler.api.quantity import value
 from scheduler.volcano.vgpu.protocol import HAMI_CORE, MIG, VENDOR
@@ -39,27 +42,31 @@ class Ask(NamedTuple):
         return self.memory if self.percentage is None else min(total * self.percentage // 100, _MAX_AMOUNT)
 
 
-class Restrictions(NamedTuple):
-    """The cards that a pod's annotations allow. Types are in upper case.
+class Restrictions:
+    """The cards that a pod's annotations allow. They can be long, so each is read only once.
 
-    `apart` keeps the pod off the cards of its group. `refusal` says why it can use no card, or is "".
+    `use_uuids` and `avoid_uuids` are sorted hashes. `apart` keeps the pod off the cards of its group. `refusal` says
+    why it can use no card, or is "". `type_source` is the annotation that restricts the type, or "".
     """
 
-    use_types: tuple[str, ...] | None = None
-    avoid_types: tuple[str, ...] = ()
-    use_uuids: frozenset[str] = frozenset()
-    avoid_uuids: frozenset[str] = frozenset()
-    apart: bool = False
-    refusal: str = ""
+    def __init__(self, options: vgpu.Options) -> None:
+        given = dict(options)
+        self.type_source = next((name for name in (vgpu.USE_TYPE, vgpu.AVOID_TYPE) if name in given), "")
+        self._type_parts = set(given[self.type_source].upper().split(",")) if self.type_source else set()
+        self._types: dict[str, bool] = {}
+        self.use_uuids, self.avoid_uuids = (_hashes(given.get(name, "")) for name in (vgpu.USE_UUID, vgpu.AVOID_UUID))
+        self.apart = given.get(vgpu.GROUP_POLICY) == "spread"
+        self.refusal = ""
+        if (mode := given.get(vgpu.MODE, HAMI_CORE)) != HAMI_CORE:
+            asked = "MIG mode" if mode == MIG else f"a mode other than {HAMI_CORE}"
+            self.refusal = f"the pod's {vgpu.MODE} asks for {asked}, which Berth does not support"
 
     def allows_type(self, card_type: str) -> bool:
         """Return whether the pod can use cards of a type. A list of types to use overrides those to avoid."""
-        upper = card_type.upper()
-        if VENDOR not in card_type:
-            return False
-        if self.use_types is not None:
-            return any(part in upper for part in self.use_types)
-        return not any(part in upper for part in self.avoid_types)
+        if card_type not in self._types:
+            listed = any(part in card_type.upper() for part in self._type_parts)
+            self._types[card_type] = VENDOR in card_type and listed == (self.type_source == vgpu.USE_TYPE)
+        return self._types[card_type]
 
 
 def asks_of(pod: PodInfo, names: ResourceNames) -> tuple[Ask, ...]:
@@ -74,26 +81,11 @@ def asks_of(pod: PodInfo, names: ResourceNames) -> tuple[Ask, ...]:
 @lru_cache(maxsize=64)
 def restrictions_of(options: vgpu.Options) -> Restrictions:
     """Interpret `PodInfo.vgpu_options`."""
-    given = dict(options)
+    return Restrictions(options)
 
-    def types(name: str) -> tuple[str, ...]:
-        return tuple(set(given[name].upper().split(","))) if name in given else ()
 
-    def uuids(name: str) -> frozenset[str]:
-        return frozenset(filter(None, map(str.strip, given.get(name, "").split(","))))
-
-    refusal = ""
-    if (mode := given.get(vgpu.MODE, HAMI_CORE)) != HAMI_CORE:
-        asked = "MIG mode" if mode == MIG else f"a mode other than {HAMI_CORE}"
-        refusal = f"the pod's {vgpu.MODE} asks for {asked}, which Berth does not support"
-    return Restrictions(
-        use_types=types(vgpu.USE_TYPE) or None,
-        avoid_types=types(vgpu.AVOID_TYPE),
-        use_uuids=uuids(vgpu.USE_UUID),
-        avoid_uuids=uuids(vgpu.AVOID_UUID),
-        apart=given.get(vgpu.GROUP_POLICY) == "spread",
-        refusal=refusal,
-    )
+def _hashes(uuids: str) -> npt.NDArray[np.int64]:
+    return np.array(sorted({hash(uuid) for uuid in map(str.strip, uuids.split(",")) if uuid}), np.int64)
 
 
 def _ask(container: Container, names: ResourceNames) -> Ask | None:

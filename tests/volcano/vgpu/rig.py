@@ -30,6 +30,9 @@ def conf(actions="enqueue, allocate, backfill", **arguments):
     return json.dumps({"actions": actions, "tiers": [{"plugins": first}, {"plugins": second}]})
 
 
+BINPACK = conf()
+
+
 def registration(*uuids, slots=10, memory=100, model="NVIDIA-A100", mode="hami-core"):
     return "".join(f"{uuid},{slots},{memory},{model},true,{mode}:" for uuid in uuids)
 
@@ -65,7 +68,7 @@ def holder(name, card, memory, cores=0, on="n0"):
 class VgpuRig(ExplainRig):
     """Has a node n0, n1, ... for each string, whose letters are the UUIDs of cards with 100 of memory."""
 
-    def __init__(self, *cards, conf=conf()):
+    def __init__(self, *cards, conf=BINPACK):
         super().__init__(conf=conf)
         self.cluster.sync()
         self.put(*(gpu_node(f"n{index}", registration(*uuids)) for index, uuids in enumerate(cards)))

@@ -5,6 +5,7 @@ import asyncio
 import pytest
 
 from scheduler.api import vgpu
+from scheduler.api.hypernodes import HYPER_NODES
 from scheduler.config.volcano.load import parse_conf
 from scheduler.volcano.kinds import POD_GROUPS
 from tests.cycle.group.rig import SlowPreBind
@@ -33,7 +34,7 @@ async def test_a_gang_that_is_rolled_back_keeps_nothing():
 async def test_a_dry_run_keeps_nothing():
     rig = VgpuRig("a")
     rig.submit(gpu_pod("g0", share(100)))
-    assert rig.explain().verdict == "Admitted"
+    assert rig.explain().result == "Admitted"
     assert not rig.allocator.ledger.used.any()
 
 
@@ -189,3 +190,26 @@ async def test_a_pod_that_its_owner_deleted_holds_no_share():
     rig.submit(gpu_pod("g0", share(60)))
     await rig.turn()
     assert rig.shares("g0") == ["a,60,0:"]
+
+
+def with_topology(text):
+    return text.replace('{"name": "predicates"}', '{"name": "network-topology-aware"}, {"name": "predicates"}')
+
+
+async def test_the_trials_of_a_topology_search_keep_nothing():
+    rig = VgpuRig("a", conf=with_topology(conf()))
+    rig.add_custom(
+        HYPER_NODES, "rack", spec={"tier": 1, "members": [{"type": "Node", "selector": {"exactMatch": {"name": "n0"}}}]}
+    )
+    rig.submit(gpu_pod("g0", share(60)), gpu_pod("g1", share(40)), networkTopology={"mode": "soft"})
+    await rig.turn()
+    assert rig.shares("g0", "g1") == ["a,60,0:", "a,40,0:"]
+
+
+@pytest.mark.parametrize("action", ["preempt", "reclaim"])
+async def test_gang_evictions_free_a_card(action):
+    rig = evicting_rig(action)
+    rig.runner.set_conf(parse_conf(conf(f"enqueue, allocate, gang{action}"), "test"))
+    rig.submit(gpu_pod("g0", share(70)), priorityClassName="high")
+    await rig.turn()
+    assert (len(rig.writer.deleted), list(rig.runner.last.pipelined)) == (1, ["default/g0"])
