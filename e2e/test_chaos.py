@@ -40,7 +40,7 @@ def test_random_faults_cause_no_violation(tmp_path: Path):
     assert any(isinstance(record, Write) and record.protocol == "HTTP/2" for record in history)
     bound = {record.gang for record in history if isinstance(record, Pod) and record.node}
     queues = {record.queue for record in history if isinstance(record, Gang) and record.name in bound}
-    assert queues == {"train", "batch", "in-tree", "coscheduling"}
+    assert queues == {"train", "batch", "in-tree", "coscheduling", "vgpu"}
     assert any(isinstance(record, Pod) and record.driver and record.node for record in history)
     assert [record for record in history if isinstance(record, Audit)][-1].gauges["pending"] == 0
 
@@ -68,6 +68,12 @@ def test_the_run_fails_with_the_fence_switched_off(tmp_path: Path, capsys: pytes
 def test_the_run_fails_if_devices_in_flight_count_as_free(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     assert main(["--no-holds", "--faults=10", "--kinds=claim-delayed", f"--output={tmp_path}"]) == 1
     assert f"{checker.DOUBLE_ALLOCATION}: " in capsys.readouterr().out
+
+
+@pytest.mark.long
+def test_the_run_fails_if_vgpu_shares_are_not_counted(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
+    assert main(["--no-ledger", "--faults=5", "--kinds=request-429", f"--output={tmp_path}"]) == 1
+    assert f"{checker.DOUBLE_SHARE}: " in capsys.readouterr().out
 
 
 @pytest.mark.long

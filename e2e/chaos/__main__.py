@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from e2e.chaos.history import History
 
 _EXAMPLES = 5
-_SAFEGUARDS = ("fence", "holds", "groups", "bind_check")
+_SAFEGUARDS = ("fence", "holds", "groups", "bind_check", "ledger")
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -36,6 +36,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--no-holds", action="store_true", help="negative control: devices in flight count as free")
     parser.add_argument("--no-groups", action="store_true", help="negative control: members do not name their group")
     parser.add_argument("--no-bind-check", action="store_true", help="negative control: no last check before a bind")
+    parser.add_argument("--no-ledger", action="store_true", help="negative control: vGPU shares are not counted")
     parser.add_argument("--recovery", type=float, default=120.0, help="seconds to pass an audit (default %(default)s)")
     parser.add_argument("--output", type=Path, default=Path("build/chaos"), help="for logs (default %(default)s)")
     options = parser.parse_args(arguments)

@@ -37,6 +37,8 @@ _FINISH_CHANCE = 0.15
 class Arena:
     """Creates and deletes the gangs of one kind. With `grouped=False` the members do not name their PodGroup."""
 
+    members = _MEMBERS
+
     def __init__(
         self, kind: str, api: ApiClient, workload: Workload, store: Store, history: History, *, grouped: bool
     ) -> None:
@@ -48,6 +50,11 @@ class Arena:
         self._grouped = grouped
         self._numbers = itertools.count()
         self._gangs: list[str] = []
+
+    @property
+    def api_version(self) -> str:
+        """The API version of its PodGroups."""
+        return API_VERSIONS[self._kind]
 
     async def set_up(self) -> None:
         """Create the nodes."""
@@ -71,7 +78,7 @@ class Arena:
             if len(bound) == _MEMBERS and name in self._gangs:
                 self._gangs.remove(name)
                 await asyncio.gather(*(retry(self._api.delete, f"{PODS}/{pod}") for pod in bound))
-                await retry(self._api.delete, f"/apis/{API_VERSIONS[self._kind]}/namespaces/default/podgroups/{name}")
+                await retry(self._api.delete, f"/apis/{self.api_version}/namespaces/default/podgroups/{name}")
 
     async def _add(self, names: list[str]) -> None:
         for name in names:
@@ -87,7 +94,7 @@ class Arena:
         else:
             spec = {"minMember": _MEMBERS, "scheduleTimeoutSeconds": _PERMIT_TIMEOUT}
         metadata = {"name": name, "namespace": "default"}
-        return {"apiVersion": API_VERSIONS[self._kind], "kind": "PodGroup", "metadata": metadata, "spec": spec}
+        return {"apiVersion": self.api_version, "kind": "PodGroup", "metadata": metadata, "spec": spec}
 
     def _member(self, gang: str) -> dict[str, Any]:
         pod = self._workload.new_pod(

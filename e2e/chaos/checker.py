@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from e2e.chaos.device_checker import DOUBLE_ALLOCATION, MISSING_DEVICE, DeviceReplay
 from e2e.chaos.history import Audit, Exit, Gang, Lease, Pod, Queue, Unhandled, Write
 from e2e.chaos.room_checker import OVERCOMMIT, ROOM_GONE, RoomReplay
+from e2e.chaos.share_checker import DOUBLE_SHARE, WRONG_SHARE, ShareReplay
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -44,6 +45,8 @@ CHECKS = (
     OVER_CAPABILITY,
     DOUBLE_ALLOCATION,
     MISSING_DEVICE,
+    DOUBLE_SHARE,
+    WRONG_SHARE,
 )
 
 
@@ -58,7 +61,7 @@ class Violation(NamedTuple):
 def check(history: History) -> list[Violation]:
     """Return all violations in the history, oldest first."""
     devices, room = DeviceReplay(), RoomReplay()
-    replays = (devices, room, _Replay(devices, room), _GangReplay())
+    replays = (devices, room, _Replay(devices, room), _GangReplay(), ShareReplay())
     return [_violation(record, *found) for record in history for replay in replays for found in replay.apply(record)]
 
 

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 LEASE_DURATION, RENEW_DEADLINE = 5, 3
 _ELECTION = {"leaseDuration": f"{LEASE_DURATION}s", "renewDeadline": f"{RENEW_DEADLINE}s", "retryPeriod": "400ms"}
 _VALUES = ("volcano.enabled=true", "featureGates.GenericWorkload=true", "schedulerPlugins.extra={Coscheduling}")
+_CONF = berth.ROOT / "e2e" / "chaos" / "scheduler.conf"
 _PLUGINS = {
     "multiPoint": {"enabled": [{"name": "Coscheduling"}], "disabled": [{"name": "PrioritySort"}]},
     "preEnqueue": {"enabled": [{"name": "Raising"}]},
@@ -35,12 +36,14 @@ class Deployment:
         self, cluster: ControlPlane, extender: dict[str, Any], sabotage: tuple[str, ...], *, short_lease: bool
     ) -> None:
         helm = chart.Helm(str(tools.binary("helm")), cluster.directory)
-        objects = helm.render("--include-crds", *(f"--set={value}" for value in _VALUES))
+        objects = helm.render(
+            "--include-crds", f"--set-file=volcano.conf={_CONF}", *(f"--set={value}" for value in _VALUES)
+        )
         for folder in ("volcano", "scheduler-plugins"):
             objects += yaml.safe_load_all((chart.CHART / folder / "crds.yaml").read_text())
         berth.grant(cluster)
         for manifest in objects:
-            if manifest["kind"] in ("ClusterRole", "CustomResourceDefinition"):
+            if manifest["kind"] in ("ClusterRole", "Role", "RoleBinding", "CustomResourceDefinition"):
                 cluster.api.apply(manifest)
         self.directory = cluster.directory
         self._authority = cluster.ca_path.read_bytes()
@@ -63,7 +66,7 @@ class Deployment:
         config.write_text(yaml.safe_dump({**self._config, "clientConnection": connection}))
         overrides = {
             "config": config,
-            "volcano-conf": berth.ROOT / "e2e" / "chaos" / "scheduler.conf",
+            "volcano-conf": _CONF,
             "secure-port": secure_port,
             "bind-address": "127.0.0.1",
             "cache-reconcile-period": "8s",

@@ -17,7 +17,8 @@ RIVAL, TENANT, STAGED = "rival", "tenant", "staged"
 class Node:
     """One revision of a node in etcd. `capacity` is empty for the node that holds extreme pods.
 
-    No pod tolerates the taint of a `tainted` node, and no ordinary pod that of a `reserved` one.
+    No pod tolerates the taint of a `tainted` node, and no ordinary pod that of a `reserved` one. `locked` refers to the
+    vGPU lock.
     """
 
     time: float
@@ -28,6 +29,7 @@ class Node:
     tainted: bool = False
     reserved: bool = False
     revision: int = 0
+    locked: bool = False
 
     @property
     def closed(self) -> str:
@@ -39,7 +41,8 @@ class Node:
 class Pod:
     """One revision of a pod in etcd. `unschedulable` means that it has the condition PodScheduled=False.
 
-    A pod that needs a device has a `driver`, and a `claim` once the claim's name is known.
+    A pod that needs a device has a `driver`, and a `claim` once the claim's name is known. One that asks for
+    `vgpu_memory` has the annotation `shares` once it is bound.
     """
 
     time: float
@@ -55,6 +58,8 @@ class Pod:
     nominated: bool = False
     terminating: bool = False
     revision: int = 0
+    vgpu_memory: int = 0
+    shares: str = ""
 
 
 @dataclass(frozen=True)

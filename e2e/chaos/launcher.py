@@ -17,6 +17,7 @@ from scheduler.cycle.bind_check import BindCheck
 from scheduler.devices import usage
 from scheduler.framework.interface import PreEnqueuePlugin
 from scheduler.plugins.dynamic_resources import holds
+from scheduler.volcano.vgpu.ledger import Holding
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -67,7 +68,17 @@ def _disable_bind_check() -> None:
     BindCheck.obstacle = lambda self, attempt: ""
 
 
-_SAFEGUARDS = {"--no-fence": _disable_fence, "--no-holds": _disable_holds, "--no-bind-check": _disable_bind_check}
+def _disable_ledger() -> None:
+    """Count no vGPU share against its card."""
+    Holding.add_to = lambda self, used, sign: None
+
+
+_SAFEGUARDS = {
+    "--no-fence": _disable_fence,
+    "--no-holds": _disable_holds,
+    "--no-bind-check": _disable_bind_check,
+    "--no-ledger": _disable_ledger,
+}
 
 if __name__ == "__main__":
     _shorten_watch_timers()

@@ -39,7 +39,8 @@ _IDLE_ROUNDS = 10
 class Plan:
     """What to run. `recovery` is how many seconds the leader gets to pass an audit.
 
-    `sabotage` names the safeguards to switch off for a negative control: "fence", "holds", "groups" or "bind-check".
+    `sabotage` names the safeguards to switch off for a negative control: "fence", "holds", "groups", "bind-check" or
+    "ledger".
     """
 
     faults: int

@@ -11,7 +11,7 @@ import json
 import time
 from typing import TYPE_CHECKING, Any
 
-from e2e import devices
+from e2e import devices, vgpu
 from e2e.berth import milli
 from e2e.chaos.history import TENANT, Claim, Node, Pod, Pool
 
@@ -99,6 +99,8 @@ def _pod(stored: dict[str, Any], revision: int, deleted: bool) -> Pod:
         nominated="nominatedNodeName" in status,
         terminating="deletionTimestamp" in metadata,
         revision=revision,
+        vgpu_memory=int(spec["containers"][0]["resources"].get("limits", {}).get(vgpu.MEMORY, 0)),
+        shares=metadata.get("annotations", {}).get(vgpu.SHARES, ""),
     )
 
 
@@ -129,6 +131,7 @@ def _node(stored: dict[str, Any], revision: int, deleted: bool) -> Node:
         tainted=MAINTENANCE in taints,
         reserved=bool(taints - {MAINTENANCE}),
         revision=revision,
+        locked=vgpu.LOCK in stored["metadata"].get("annotations", {}),
     )
 
 

@@ -17,6 +17,7 @@ from e2e.chaos.gangs import Gangs
 from e2e.chaos.proxy import Proxy
 from e2e.chaos.replicas import Replicas
 from e2e.chaos.rival import Rival
+from e2e.chaos.shares import VGPU, ShareArena
 from e2e.chaos.store import Store
 from e2e.chaos.tasks import Tasks, eventually
 from e2e.chaos.tenant import Tenant, hanging_webhook
@@ -72,6 +73,8 @@ async def running(
         await gangs.set_up()
         grouped = "groups" not in sabotage
         arenas = [Arena(kind, cluster.api, workload, store, history, grouped=grouped) for kind in API_VERSIONS]
+        arenas.append(shares := ShareArena(VGPU, cluster.api, workload, store, history, grouped=True))
+        tasks.start(shares.release_locks())
         for arena in arenas:
             await arena.set_up()
         tenant = Tenant(cluster, workload, store, history, webhook)

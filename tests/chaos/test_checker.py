@@ -102,7 +102,10 @@ CORRECT = {
     "takeover": [Lease(0, 2, "b"), write("b"), Exit(0, "a", 1, lease_disturbed=True)],
     "signals": [Exit(0, "a", 0, SIGTERM), Exit(0, "b", -SIGKILL, SIGKILL)],
 }
+SHARE = {"cpu": 0, "memory": 0, "vgpu_memory": 600, "shares": "node-0,NVIDIA,600,0:"}
 FAULTY = {
+    "one card for too much": (checker.DOUBLE_SHARE, [*QUEUE, pod("p", "node", **SHARE), pod("q", "node", **SHARE)]),
+    "bound without a share": (checker.WRONG_SHARE, [pod("p", "node", vgpu_memory=600)]),
     "two claims for a moment": (checker.DOUBLE_ALLOCATION, [*USED, claim("q"), Claim(0, "q")]),
     "bound before its allocation": (checker.MISSING_DEVICE, [Claim(0, "p"), user("p", "node"), claim("p", "p")]),
     "bound without a claim": (checker.MISSING_DEVICE, [user("p", "node", claim="")]),
