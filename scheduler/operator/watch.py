@@ -38,6 +38,7 @@ _IDLE: Final = 180.0
 """Seconds of silence after which a watch is held to be dead; the API server sends a bookmark about every minute."""
 _REQUEST_TIMEOUT: Final = 30.0
 _STOP_TIME: Final = 2.0
+_DISCOVERY: Final = "kopf._cogs.clients.scanning"
 
 
 async def import_kopf() -> None:
@@ -129,6 +130,12 @@ def _settings(settings: kopf.OperatorSettings) -> kopf.OperatorSettings:
     return settings
 
 
+def _discovery_tasks() -> list[asyncio.Task[Any]]:
+    """Return kopf's discovery requests. It does not cancel them, so they would log a traceback after a stop."""
+    frames = {task: task.get_stack(limit=1) for task in asyncio.all_tasks()}
+    return [task for task, stack in frames.items() if stack and stack[0].f_globals.get("__name__") == _DISCOVERY]
+
+
 async def _until_one_ends(tasks: Collection[asyncio.Task[Any]]) -> None:
     """Wait for one of kopf's tasks to end, cancel the others, and raise any failure.
 
@@ -137,6 +144,7 @@ async def _until_one_ends(tasks: Collection[asyncio.Task[Any]]) -> None:
     try:
         done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
     finally:
+        tasks = [*_discovery_tasks(), *tasks]
         for task in tasks:
             task.cancel()
         await asyncio.wait(tasks, timeout=_STOP_TIME)

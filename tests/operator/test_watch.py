@@ -158,3 +158,17 @@ async def test_a_write_that_kopf_attempts_is_not_sent(eventually: Any, caplog: p
     async with FakeApiServer() as server:
         await watch_once(server, listed, lambda _heard: f"request PATCH {PATH}/a" in caplog.text, eventually)
     assert {seen.method for seen in server.requests} == {"GET"}
+
+
+async def test_a_stop_during_discovery_leaves_no_request_behind(eventually: Any) -> None:
+    gate = asyncio.Event()
+    async with FakeApiServer() as server:
+        watchable(server)
+        server.on("GET", "/api/v1", gated(gate, status(404, "NotFound")))
+        task = asyncio.create_task(watch_profiles(server.connection, lambda *_: None, on_signals_taken=lambda: None))
+        await eventually(lambda: any(seen.path == "/api/v1" for seen in server.requests))
+        requests = [each for each in asyncio.all_tasks() if "_read_version" in repr(each.get_coro())]
+        await stop_task(task)
+        gate.set()
+        assert any(each.cancelled() for each in requests)
+        assert all(each.cancelled() or each.exception() is None for each in requests)
