@@ -1,6 +1,7 @@
 """Gangs and queues on the real API server, under the chart's roles. The cluster has two nodes with 2 CPUs each."""
 
 import itertools
+import json
 
 import pytest
 
@@ -8,10 +9,12 @@ from e2e.berth import Berth, configuration, events, overcommitted, pod
 from e2e.chart import CHART
 from e2e.controlplane import ControlPlane, HollowKubelet
 from e2e.volcano import CRDS, DEFAULT_CONF, QUEUES, Workloads, eventually, grant_roles, install_crds, start, write_conf
-from scheduler.api.volcano import API_VERSION, GROUP_MIN_MEMBER
+from scheduler import sdk
+from scheduler.api.volcano import API_VERSION, COOLDOWN_TIME, GROUP_MIN_MEMBER, QUEUE_NAME, TOPOLOGY_MODE, TOPOLOGY_TIER
 
 RBAC = "rbac.authorization.k8s.io"
 DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+JOB_VERSION = "batch.volcano.sh/v1alpha1"
 NUMBERS = itertools.count()
 
 
@@ -105,10 +108,10 @@ class TestOneProcess:
         work.wait_for_condition(f"{work.pods}/orphan-0", "orphan does not exist")  # so the foreign pod is known too
         foreign = work.group("foreign", 1)
         work.gang("lost", 1, queue="later")
-        work.gang("topology", 1, networkTopology={"mode": "hard"})
+        work.gang("huge", 1, minResources={"memory": "9Ei"})
         work.gang("good", 2)
         work.wait_for_event("lost", 'QueueNotFound: queue "later" does not exist')
-        work.wait_for_condition(f"{work.pods}/topology-0", "networkTopology")
+        work.wait_for_condition(f"{work.pods}/huge-0", "minResources")
         work.wait_for_phase("good", "Running")
         assert work.bound("") == 2
         create(volcano_cluster, API_VERSION, "Queue", "later", spec={})
@@ -135,6 +138,44 @@ class TestOneProcess:
 
         create(volcano_cluster, "berth.dev/v1alpha1", "SchedulerProfile", "extra", spec={"schedulerName": "berth"})
         work.wait_for_condition("/apis/berth.dev/v1alpha1/schedulerprofiles/extra", "True")
+
+    def test_scheduled_is_the_newest_condition_after_a_recovery(self, work):
+        def newest():
+            conditions = work.api.get(f"{work.groups}/gang")["status"]["conditions"]
+            return max(conditions, key=lambda each: each["lastTransitionTime"])["type"]
+
+        work.gang("gang", 2)
+        work.wait_for_phase("gang", "Running", running=2)
+        for lost in range(2):
+            work.api.delete(f"{work.pods}/gang-{lost}", grace=0)
+            eventually("Unschedulable is the newest", lambda: newest() == "Unschedulable")
+            work.members("gang", 1, first=lost + 2)
+            work.wait_for_phase("gang", "Running", running=2)
+            assert newest() == "Scheduled"
+        recovered = work.api.get(f"{work.groups}/gang")
+        work.gang("later", 1)
+        work.wait_for_phase("later", "Running", running=1)
+        assert work.api.get(f"{work.groups}/gang") == recovered
+
+    def test_operator_and_simulation_agree_on_a_bare_pods_group(self, volcano_cluster, work):
+        queue = create(volcano_cluster, API_VERSION, "Queue", "unused", spec={})
+        path = f"/api/v1/namespaces/{work.namespace}"
+        work.api.patch(path, {"metadata": {"annotations": {QUEUE_NAME: "unused"}}})
+        bare = pod("bare", work.namespace, scheduler="volcano")
+        objects = [work.api.get(path), queue, work.api.get("/api/v1/nodes/node-0"), bare]
+        (simulated,) = sdk.simulate(objects, volcano_conf=CHART / "volcano" / "scheduler.conf").volcano.groups
+        work.api.create(bare)
+        eventually("the bare pod is bound", lambda: work.bound("bare"))
+        assert [group["spec"]["queue"] for group in work.api.list(work.groups)] == [simulated.queue] == ["default"]
+        work.api.delete(f"{QUEUES}/unused")
+
+    def test_operator_copies_the_topology_and_the_cooldown(self, work):
+        bare = pod("bare", work.namespace, scheduler="volcano")
+        bare["metadata"]["annotations"] = {TOPOLOGY_MODE: "Soft", TOPOLOGY_TIER: "2", COOLDOWN_TIME: "1m"}
+        work.api.create(bare)
+        (group,) = eventually("the group exists", lambda: work.api.list(work.groups))
+        assert group["spec"]["networkTopology"] == {"mode": "soft", "highestTierAllowed": 2}
+        assert group["metadata"]["annotations"][COOLDOWN_TIME] == "1m"
 
     def test_reload_enables_preemption_and_survives_a_bad_file(self, volcano_cluster, work, berth):
         write_conf(volcano_cluster, "actions: shuffle")
@@ -194,10 +235,84 @@ def test_a_restart_during_a_preemption_evicts_no_more_pods(volcano_cluster, work
         assert_clean_exit(berth)
 
 
+def test_a_pod_whose_nominated_node_is_gone_preempts_again(volcano_cluster, work):
+    work.gang("low", 4)
+    work.gang("urgent", 1, priorityClassName="high", queue="soon")
+    work.api.patch(f"{work.pods}/urgent-0/status", {"status": {"nominatedNodeName": "gone"}})
+    conf = write_conf(volcano_cluster, DEFAULT_CONF.replace("backfill", "preempt"))
+    with Berth(volcano_cluster, f"--volcano-conf={conf}", name="nominated") as berth:
+        work.wait_for_phase("low", "Running", running=4)
+        work.api.patch(f"{work.groups}/urgent", {"spec": {"queue": "default"}}, kind="merge")
+        work.wait_for_phase("urgent", "Running")
+        assert work.bound("low") == 3
+        assert_clean_exit(berth)
+
+
+def test_pods_are_told_that_their_vendors_plugin_does_not_run(volcano_cluster, work):
+    conf = write_conf(volcano_cluster, DEFAULT_CONF.replace("name: binpack", "name: xgpu"))
+    with Berth(volcano_cluster, f"--volcano-conf={conf}", name="vendor") as berth:
+        gpu = {"name": "c", "image": "app", "resources": {"limits": {"nvidia.com/gpu": "1"}}}
+        work.group("gpu", 1)
+        work.members("gpu", 1, containers=[gpu])
+        work.wait_for_event("gpu-0", "UnsupportedPlugin: Berth does not run the vendor plugin xgpu")
+        assert_clean_exit(berth)
+
+
+@pytest.fixture
+def add_job(volcano_cluster, work, tmp_path):
+    """Serve Volcano's Jobs, and return a function that creates one with its PodGroup, as Volcano's controller does."""
+    schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
+    versions = [{"name": "v1alpha1", "served": True, "storage": True, "schema": schema}]
+    names = {"kind": "Job", "plural": "jobs"}
+    spec = {"group": "batch.volcano.sh", "scope": "Namespaced", "names": names, "versions": versions}
+    header = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition"}
+    (tmp_path / "crd").write_text(json.dumps({**header, "metadata": {"name": "jobs.batch.volcano.sh"}, "spec": spec}))
+    install_crds(volcano_cluster, tmp_path / "crd")
+
+    def add(name, scheduler, **template):
+        meta = {"name": name, "namespace": work.namespace}
+        spec = {"schedulerName": scheduler, "tasks": [{"replicas": 1, "template": {"spec": template}}]}
+        job = create(volcano_cluster, JOB_VERSION, "Job", "", metadata=meta, spec=spec)
+        meta["ownerReferences"] = [
+            {"apiVersion": JOB_VERSION, "kind": "Job", "name": name, "uid": job["metadata"]["uid"]}
+        ]
+        return create(volcano_cluster, API_VERSION, "PodGroup", "", metadata=meta, spec={"minMember": 1})
+
+    yield add
+    work.api.delete(f"{DEFINITIONS}/jobs.batch.volcano.sh")
+    eventually("the CRD is gone", lambda: "jobs.batch.volcano.sh" not in str(work.api.list(DEFINITIONS)))
+
+
+def test_jobs_that_name_another_scheduler_are_enqueued(volcano_cluster, work, add_job):
+    foreign = add_job("foreign", "volcano", schedulerName="second-volcano")
+    add_job("template", "other", schedulerName="volcano")
+    add_job("plain", "default-scheduler")
+    with start(volcano_cluster, "jobs") as berth:
+        work.wait_for_phase("template", "Inqueue")
+        work.wait_for_phase("plain", "Inqueue")
+        work.members("template", 1)
+        work.members("plain", 1, scheduler="default-scheduler", nodeName="node-0")
+        work.wait_for_phase("template", "Running")
+        work.wait_for_phase("plain", "Running")
+        assert work.api.get(f"{work.groups}/foreign") == foreign
+        assert_clean_exit(berth)
+
+
+@pytest.mark.long
+def test_a_job_is_enqueued_if_no_other_volcano_answers(volcano_cluster, work, add_job):
+    add_job("answered", "second-volcano")
+    answered = work.api.patch(f"{work.groups}/answered", {"status": {"phase": "Pending"}}, kind="merge")
+    add_job("unanswered", "other")
+    with start(volcano_cluster, "patient") as berth:
+        work.wait_for_phase("unanswered", "Inqueue")
+        assert work.api.get(f"{work.groups}/answered") == answered
+        assert_clean_exit(berth)
+
+
 def test_crds_installed_after_the_start(volcano_cluster, work):
     for plural in ("podgroups", "queues"):
         work.api.delete(f"{DEFINITIONS}/{plural}.scheduling.volcano.sh")
-    eventually("the CRDs are gone", lambda: len(work.api.list(DEFINITIONS)) == 1)
+    eventually("the CRDs are gone", lambda: ".scheduling.volcano.sh" not in str(work.api.list(DEFINITIONS)))
     with start(volcano_cluster, "early") as berth:
         work.api.create(pod("bare", work.namespace, scheduler="volcano"))
         work.api.create(pod("plain", work.namespace))
