@@ -129,6 +129,8 @@ def _differs_by_spelling(name: str, candidate: str) -> bool:
     ours, theirs = words(name), words(candidate)
     left = "".join(word for word in ours if word not in theirs)
     right = "".join(word for word in theirs if word not in ours)
+    if not right:  # Several added words name something else.
+        return len(ours) <= len(theirs) + 1
     if left.startswith(right) or right.startswith(left) or sorted(left) == sorted(right):
         return True
     return difflib.SequenceMatcher(None, right, left).ratio() >= _SIMILARITY

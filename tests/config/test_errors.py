@@ -56,6 +56,7 @@ def test_child_joins_paths_and_starts_one():
         ("enableJobPriority", "enableJobReady", False),
         ("podMinBackoffSeconds", "podMaxBackoffSeconds", False),
         ("InPlacePodHorizontalScaling", "InPlacePodVerticalScaling", False),
+        ("max-queue-overcommit-factor", "overcommit-factor", False),
         ("binpack.cup", "binpack.cpu", True),
         ("binpack.mem", "binpack.memory", True),
         ("predicate.volumebindingenable", "predicate.VolumeBindingEnable", True),

@@ -6,7 +6,6 @@ an integer may be written as a float, null is zero, and any other wrong type end
 
 from __future__ import annotations
 
-import math
 from typing import TYPE_CHECKING, Any, Final
 
 from scheduler.config.errors import child, invalid, show_value
@@ -104,7 +103,7 @@ def _typed(reader: Reader, value: Any, path: str, kind: type) -> Any:
     if kind not in (int, float):
         if isinstance(value, kind):
             return value
-    elif type(value) in (int, float) and abs(value) < 2**63 and math.isfinite(value):
+    elif type(value) in (int, float) and abs(value) < 2**63:
         if kind(value) != value and kind is int:
             reader.ignore(f"the fraction of {path}", "it is read as an integer")
         return kind(value)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
@@ -58,8 +59,10 @@ class NodeUsage(sdk.Plugin):
         if state is not self._state:
             self._state, self._nodes = state, state.pods.follow()
             self._nodes.update(state.nodes.rows)
+        # The load of a simulation is never measured again, so there a pod stays new once it is placed.
+        is_new = partial(self._is_new, now) if self._source.poll.live else self._source.columns(state).is_unseen
         found = {
-            name: [pod for pod in state.pods.on_node(name) if not pod.terminating and self._is_new(state, pod, now)]
+            name: [pod for pod in state.pods.on_node(name) if not pod.terminating and is_new(pod)]
             for name in self._nodes
         }
         self._nodes.difference_update(name for name, pods in found.items() if not pods)
@@ -70,9 +73,7 @@ class NodeUsage(sdk.Plugin):
         """Name the nodes that a simulation had no load for."""
         return self._source.simulation_notes()
 
-    def _is_new(self, state: sdk.ClusterState, pod: sdk.PodInfo, now: float) -> bool:
-        if not self._source.poll.live:  # The load of a simulation is never measured again.
-            return self._source.columns(state).is_unseen(pod)
+    def _is_new(self, now: float, pod: sdk.PodInfo) -> bool:
         if pod.phase == "Running":
             return pod.start_time is None or now - pod.start_time < self._interval
         return pod.phase in ("", "Pending")

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
+from functools import partial
+from itertools import chain
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
@@ -41,6 +44,7 @@ class TaskTopology(plugin.TaskComparison, plugin.NodeOrder, plugin.NodeLocal, pl
         self._placed: dict[str, dict[Task, tuple[int, int]]] = {}
         """By job, the node's row and the role's number of each task that this session has placed."""
         self._pipelined: dict[Task, int] = {}
+        self._pipelined_amounts: dict[str, Scores] = defaultdict(partial(np.zeros, session.nodes.table.size))
 
     def compare_tasks(self, left: Task, right: Task) -> float:
         """Put tasks with a bucket first: by its number of waiting tasks, then by its age, then by role."""
@@ -63,9 +67,10 @@ class TaskTopology(plugin.TaskComparison, plugin.NodeOrder, plugin.NodeLocal, pl
         for node, count in bucket.nodes.items():
             if (row := table.rows.get(node)) is not None:
                 counts[row] += count
-        if placed := self._placed.get(task.job):
-            rows, roles = np.array(list(placed.values())).T
-            counts -= np.bincount(rows, buckets.anti_affinity.of(task.role)[roles], table.size)
+        repelling = buckets.anti_affinity.of(task.role)
+        if (placed := self._placed.get(task.job)) and repelling.any():
+            rows, roles = np.fromiter(chain.from_iterable(placed.values()), np.intp).reshape(-1, 2).T
+            counts -= np.bincount(rows, repelling[roles], table.size)
         scores: Scores = (counts * fits)[view_of(cycle).rows] * self._weight * MAX_NODE_SCORE / buckets.largest
         return scores
 
@@ -85,18 +90,17 @@ class TaskTopology(plugin.TaskComparison, plugin.NodeOrder, plugin.NodeLocal, pl
         row = self.session.nodes.table.rows[task.node]
         if task.status is TaskStatus.PIPELINED:
             self._pipelined[task] = row
+            self._count_pipelined(task, row, 1)
         if (buckets := self._buckets_of(task)) is not None and (bucket := buckets.of.get(task)) is not None:
             self._placed.setdefault(task.job, {})[task] = row, buckets.roles[task.role]
-            bucket.nodes[task.node] += 1
-            bucket.waiting -= 1
+            bucket.move(task, task.node, 1)
 
     def on_deallocate(self, task: Task) -> None:
         """Undo `on_allocate`. An evicted task still counts, as in Volcano."""
-        self._pipelined.pop(task, None)
+        if (row := self._pipelined.pop(task, None)) is not None:
+            self._count_pipelined(task, row, -1)
         if (placed := self._placed.get(task.job, {}).pop(task, None)) and (buckets := self._buckets_of(task)):
-            bucket = buckets.of[task]
-            bucket.nodes[self.session.nodes.table.name(placed[0])] -= 1
-            bucket.waiting += 1
+            buckets.of[task].move(task, self.session.nodes.table.name(placed[0]), -1)
 
     def _buckets_of(self, task: Task) -> Buckets | None:
         """Return the buckets of a task's job. They are built on first use, since most waiting jobs get no turn."""
@@ -115,17 +119,15 @@ class TaskTopology(plugin.TaskComparison, plugin.NodeOrder, plugin.NodeLocal, pl
 
         Volcano leaves out tasks at random until the rest fit. Here the last ones are left out first.
         """
-        placed, nodes = self._placed.get(task.job, {}), self.session.nodes
-        usages = [task.pod.usage, *(each.pod.usage for each in bucket.tasks if each is not task and each not in placed)]
-        distinct = {key: number for number, key in enumerate(dict.fromkeys(map(id, usages)))}
-        needs = [demand(usage) for usage in {id(usage): usage for usage in usages}.values()]
-        kinds = np.array([distinct[id(usage)] for usage in usages])
-        counts, fits = np.full(nodes.table.size, float(len(usages))), np.ones(nodes.table.size, np.bool_)
-        for name in {name for need in needs for name in need}:
-            totals = np.array([need.get(name, 0) for need in needs], float)[kinds].cumsum()
-            free = nodes.future_idle(name, slice(0, nodes.table.size)).astype(float)
-            for other, row in self._pipelined.items():  # Volcano counts idle and releasing resources here.
-                free[row] += demand(other.pod.usage).get(name, 0)
+        nodes, size = self.session.nodes, self.session.nodes.table.size
+        counts, fits = np.full(size, np.inf), np.ones(size, np.bool_)
+        for name, totals in bucket.totals(task).items():
+            # Volcano counts idle and releasing resources here, without subtracting those of pipelined tasks.
+            free = nodes.future_idle(name, slice(0, size)) + self._pipelined_amounts.get(name, 0)
             fits &= free >= totals[0]
             np.minimum(counts, totals.searchsorted(free, side="right"), out=counts)
         return counts, fits
+
+    def _count_pipelined(self, task: Task, row: int, sign: int) -> None:
+        for name, amount in demand(task.pod.usage).items():
+            self._pipelined_amounts[name][row] += sign * amount

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
+from functools import cached_property, partial
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
@@ -11,6 +12,7 @@ import numpy.typing as npt
 from scheduler.api.resource_names import MEMORY
 from scheduler.concurrency.suspension import checkpoint
 from scheduler.volcano.model.task import TaskStatus
+from scheduler.volcano.nodes.columns import demand
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable, Mapping
@@ -61,10 +63,36 @@ class Bucket:
 
     def __init__(self, index: int) -> None:
         self.index = index
-        self.tasks: list[Task] = []
+        self.tasks: dict[Task, int] = {}
+        """Each task's position."""
         self.waiting = 0
         """The number of `tasks` that are not placed now."""
         self.nodes: Counter[str] = Counter()
+
+    def move(self, task: Task, node: str, sign: int) -> None:
+        """Count one of `tasks` on a node, or with the sign -1 take it back."""
+        self.nodes[node] += sign
+        self.waiting -= sign
+        self._is_waiting[self.tasks[task]] = sign < 0
+
+    def totals(self, first: Task) -> dict[str, npt.NDArray[np.float64]]:
+        """Return by resource the running totals of the waiting tasks' demands, beginning with those of `first`."""
+        position = self.tasks[first]
+        others = self._is_waiting.nonzero()[0]
+        order = np.concatenate(([position], others[others != position]))
+        return {name: amounts[order].cumsum() for name, amounts in self._demands.items()}
+
+    @cached_property
+    def _is_waiting(self) -> npt.NDArray[np.bool_]:
+        return np.ones(len(self.tasks), np.bool_)
+
+    @cached_property
+    def _demands(self) -> dict[str, npt.NDArray[np.float64]]:
+        amounts: dict[str, npt.NDArray[np.float64]] = defaultdict(partial(np.zeros, len(self.tasks)))
+        for task, position in self.tasks.items():
+            for name, amount in demand(task.pod.usage).items():
+                amounts[name][position] = amount
+        return amounts
 
 
 class Buckets:
@@ -112,7 +140,7 @@ class Buckets:
             if node:
                 bucket.nodes[node] += 1
             else:
-                bucket.tasks.append(task)
+                bucket.tasks[task] = bucket.waiting
                 bucket.waiting += 1
                 sizes[index] += sum(amount / 2**20 if n == MEMORY else amount for n, amount in task.request.items())
 

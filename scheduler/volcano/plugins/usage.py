@@ -11,6 +11,7 @@ import numpy as np
 from scheduler.config.volcano.catalog import USAGE
 from scheduler.framework.runtime.scoring import MAX_NODE_SCORE, view_of
 from scheduler.framework.status import unresolvable
+from scheduler.volcano.model.roster import Roster
 from scheduler.volcano.model.task import TaskStatus
 from scheduler.volcano.nodes.fit import Rejection
 from scheduler.volcano.plugins.usage_estimator import Estimator
@@ -77,8 +78,9 @@ class Usage(plugin.Predicate, plugin.NodeOrder, plugin.NodeLocal, plugin.Account
         self._rejections = [Rejection(*pair) for pair in zip(_LIMITS.values(), masks, strict=True) if pair[1].any()]
         if self._rejections and stale_at < (session.result.wake_at or math.inf):
             session.result.wake_at = stale_at
-        for pod in source.unmeasured_pods(session.state, session.now) if source and self._measured.any() else ():
-            self._add(pod, pod.row)
+        if source is not None and self._measured.any() and Roster.of(session.jobs).unplaced():
+            for pod in source.unmeasured_pods(session.state, session.now):
+                self._add(pod, pod.row)
 
     @classmethod
     def companion(cls, conf: VolcanoConf, handle: Handle, former: interface.Plugin | None) -> interface.Plugin | None:

@@ -95,3 +95,23 @@ def test_a_repeated_plugin_uses_the_last_arguments_and_a_repeated_action_the_fir
 def test_an_argument_of_an_earlier_release_is_explained_without_a_hint():
     (warning,) = parse_conf(conf("{name: predicates, arguments: {predicate.GPUSharingEnable: true}}")).warnings
     assert warning.endswith("Volcano no longer reads it, and Berth lacks the older GPU sharing (volcano.sh/gpu-memory)")
+
+
+def test_nested_arguments_are_checked_one_by_one():
+    arguments = "{thresholds: {cpu: 70.5, mem: 70, CPUUsageAvg.5m: 9}, estimator: {be_cpu: much, be_mem: 1Gi}}"
+    result = parse_conf(conf(f"{{name: usage, arguments: {arguments}}}", rest="metrics: {type: prometheus_adaptor}"))
+    assert result.plugins[0].arguments == {"thresholds": {"mem": 70}, "estimator": {"be_mem": "1Gi"}}
+    ignored = [warning.split()[1].partition("arguments.")[2] for warning in result.warnings]
+    assert ignored == ["thresholds.CPUUsageAvg.5m", "thresholds.cpu", "estimator.be_cpu"]
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        ("{}", "needs the argument deviceshare.VGPUEnable"),
+        ("{deviceshare.VGPUEnable: true, deviceshare.SchedulePolicy: pack}", '"pack" is not binpack or spread'),
+    ],
+)
+def test_deviceshare_says_what_has_no_effect(arguments, message):
+    (warning,) = parse_conf(conf(f"{{name: deviceshare, arguments: {arguments}}}")).warnings
+    assert message in warning
