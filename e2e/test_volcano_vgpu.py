@@ -10,7 +10,7 @@ from e2e import vgpu
 from e2e.berth import ROOT, Berth, configuration, pod
 from e2e.controlplane import ControlPlane
 from e2e.controlplane.api import ApiError
-from e2e.volcano import CRDS, Workloads, eventually, grant_roles, install_crds
+from e2e.volcano import CRDS, Workloads, eventually, grant_roles, install_crds, write_conf
 from scheduler.api.volcano import GROUP_NAME
 
 EXAMPLE = ROOT / "docs" / "examples" / "vgpu"
@@ -64,8 +64,8 @@ class Gpus(Workloads):
         account = cluster.client(token=cluster.service_account_token("kube-system", PLUGIN_ACCOUNT["name"]))
         self.plugin = stack.enter_context(vgpu.DevicePlugin(account, self.api))
 
-    def start(self, name="berth", **config):
-        flag = f"--volcano-conf={CONF}"
+    def start(self, name="berth", conf=CONF, **config):
+        flag = f"--volcano-conf={conf}"
         return self._stack.enter_context(
             Berth(self.cluster, flag, name=f"{self.namespace}-{name}", config=configuration(**config))
         )
@@ -147,6 +147,16 @@ def test_pods_get_their_own_cards_wait_for_room_and_preempt(work):
     assert work.card_of("urgent-0")[1] == 1000
     assert berth.stop() == 0
     assert "forbidden" not in berth.log
+
+
+def test_without_the_lock_a_gang_is_bound_at_once(work):
+    work.plugin.running = False
+    work.start(conf=write_conf(work.cluster, CONF.read_text().replace("NodeLockEnable: true", "NodeLockEnable: false")))
+    work.submit("gang", 600, 600)
+    eventually("both are bound", lambda: work.bound("gang") == 2)
+    notes = [work.notes(f"gang-{index}") for index in range(2)]
+    assert {each[vgpu.TO_ALLOCATE] for each in notes} == {f"{work.namespace}-{card},NVIDIA,600,0:" for card in range(2)}
+    assert ({each[vgpu.PHASE] for each in notes}, work.is_locked()) == ({"allocating"}, False)
 
 
 def test_a_failed_bind_leaves_no_annotation_and_no_lock(work):
