@@ -11,8 +11,8 @@ from scheduler.config.features import FeatureGates
 from scheduler.plugins.registry import IN_TREE
 from scheduler.testing.cases import CaseRunner
 
-SAMPLE = gzip.decompress((Path(__file__).parent / "volcano/sample.jsonl.gz").read_bytes())
-CASES = [json.loads(line) for line in SAMPLE.splitlines()]
+FILES = [Path(__file__).parent / "volcano" / name for name in ("sample.jsonl.gz", "sample-2.jsonl.gz")]
+CASES = [json.loads(line) for file in FILES for line in gzip.decompress(file.read_bytes()).splitlines()]
 RUNNER = CaseRunner(IN_TREE, FeatureGates())
 
 
@@ -22,7 +22,7 @@ def differences(case: dict[str, Any]) -> set[str]:
     expected = case["expect"] | {"evictions": sorted(case["expect"]["evictions"])}
     if "scores" in expected:
         expected["scores"] = {pod: pytest.approx(totals, abs=1e-6) for pod, totals in expected["scores"].items()}
-    return {key for key, value in expected.items() if answer[key] != value}
+    return {key for key, value in expected.items() if answer.get(key, {}) != value}
 
 
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case["id"])
@@ -38,6 +38,12 @@ def test_a_session_matches_volcano(case: dict[str, Any]) -> None:
         ("phases", "queues", "proportion"),
         ("evictions", "preempt", "priority"),
         ("pipelined", "reclaim", "gang"),
+        ("binds", "subgroups", "gang"),
+        ("binds", "topology", "network-topology-aware"),
+        ("scores", "strategy", "resource-strategy-fit"),
+        ("devices", "vgpu", "deviceshare"),
+        ("binds", "misc", "task-topology"),
+        ("evictions", "misc", "cdp"),
     ],
 )
 def test_the_sample_detects_a_missing_plugin(key: str, family: str, plugin: str) -> None:
