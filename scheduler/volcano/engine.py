@@ -37,6 +37,7 @@ if TYPE_CHECKING:
     from scheduler.cache.pods import PodInfo
     from scheduler.config.volcano.types import VolcanoConf
     from scheduler.framework.handle import Handle
+    from scheduler.framework.interface import Plugin
     from scheduler.volcano.cache import JobCache
     from scheduler.volcano.model.job import Job
     from scheduler.volcano.model.result import SessionResult
@@ -63,7 +64,9 @@ class Engine:
     ) -> None:
         self.conf = conf
         self.cache = cache
-        self.pool: NodePool = NodePool(conf, handle, name, former.pool if former else None)
+        self.pool: NodePool = NodePool(
+            conf, handle, name, former.pool if former else None, _companions(conf, handle, former)
+        )
         self.profile = self.pool.profile
         self.keep_scores = False
         self.clock: Callable[[], float] = time.time
@@ -155,6 +158,13 @@ class Engine:
             else:
                 key = f"{pod.key} (no group)"
                 result.skipped[key] = SkippedJob(key, None, "PodGroupNotFound", _UNGROUPED, (pod,))
+
+
+def _companions(conf: VolcanoConf, handle: Handle, former: Engine | None) -> dict[str, Plugin]:
+    known = former.profile.plugins if former else {}
+    names = dict.fromkeys(option.name for option in conf.plugins)
+    built = {name: PLUGINS[name].companion(conf, handle, known.get(name)) for name in names}
+    return {name: companion for name, companion in built.items() if companion is not None}
 
 
 def _return_to_pending(jobs: Iterable[Job]) -> None:

@@ -21,10 +21,9 @@ from scheduler.volcano.nodes.columns import NodeColumns
 from scheduler.volcano.nodes.fit import Fit, Rejection
 from scheduler.volcano.nodes.profile import build_profile
 from scheduler.volcano.nodes.scorer import NodeOrderArgs, NodeOrderScorer
-from scheduler.volcano.plugins.registry import PLUGINS
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Iterable, Mapping
 
     import numpy as np
     import numpy.typing as npt
@@ -32,15 +31,25 @@ if TYPE_CHECKING:
     from scheduler.cache.pods import PodInfo
     from scheduler.config.volcano.types import VolcanoConf
     from scheduler.framework.handle import Handle
-    from scheduler.framework.interface import ScorePlugin
+    from scheduler.framework.interface import Plugin, ScorePlugin
     from scheduler.framework.runtime.profile import Profile
     from scheduler.volcano.nodes.fit import Rows
 
 
 class NodePool:
-    """A conf's Kubernetes `profile` and score plugins. Raises ValueError for invalid plugin arguments."""
+    """A conf's Kubernetes `profile` and score plugins. Raises ValueError for invalid plugin arguments.
 
-    def __init__(self, conf: VolcanoConf, handle: Handle, name: str, former: NodePool | None = None) -> None:
+    The `companions` of Volcano's plugins become part of the profile.
+    """
+
+    def __init__(
+        self,
+        conf: VolcanoConf,
+        handle: Handle,
+        name: str,
+        former: NodePool | None = None,
+        companions: Mapping[str, Plugin] | None = None,
+    ) -> None:
         self.state = handle.state
         self.profile: Profile = build_profile(
             conf.plugin("predicates"), handle, name, former.profile if former else None
@@ -57,10 +66,8 @@ class NodePool:
         if conf.plugin(LEAST_STRANDED) is not None:
             plugin = (former and former.least_stranded) or IN_TREE["LeastStranded"](None, handle)
             self.least_stranded = self.profile.plugins[LEAST_STRANDED] = cast("ScorePlugin", plugin)
-        for key in dict.fromkeys(option.name for option in conf.plugins):
-            companion = PLUGINS[key].companion(conf, handle, former.profile.plugins.get(key) if former else None)
-            if companion is not None:
-                self.profile.plugins[key] = companion
+        for key, companion in (companions or {}).items():
+            self.profile.plugins[key] = companion
             if isinstance(companion, ReservePlugin):
                 self.profile.reserve.insert(0, companion)
             if isinstance(companion, BindPlugin):
