@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import abc
+import logging
 from typing import TYPE_CHECKING, ClassVar
 
 import numpy as np
@@ -21,6 +22,8 @@ if TYPE_CHECKING:
     from scheduler.contrib.trimaran.args import TrimaranArgs
     from scheduler.contrib.trimaran.columns import Floats, LoadColumns
     from scheduler.contrib.trimaran.report import LoadFeed
+
+log = logging.getLogger(__name__)
 
 
 class LoadPlugin(sdk.ScorePlugin, sdk.ScoreExplainer):
@@ -52,7 +55,7 @@ class LoadPlugin(sdk.ScorePlugin, sdk.ScoreExplainer):
     def score(self, cycle: sdk.Cycle, nodes: sdk.NodeView) -> sdk.Scores:
         """Score the nodes with the pod and the pods just placed added to their load."""
         columns = self._source.columns(cycle.state)
-        self._source.count_unmeasured(columns, self.name, cycle.profile_name)
+        self._source.count_unmeasured(columns, self.name, cycle.profile_name, log)
         added = columns.unseen[:, nodes.rows] + np.array(self._demand(cycle.shape))[:, None]
         with np.errstate(over="ignore", invalid="ignore"):  # absurd measurements end up at 0
             rates = self.rate(columns, nodes, added)

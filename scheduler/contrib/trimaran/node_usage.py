@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 import math
 from functools import partial
 from typing import TYPE_CHECKING, Final
@@ -17,6 +18,8 @@ from scheduler.contrib.trimaran.usage_feeds import CustomMetrics, NodeExporter
 if TYPE_CHECKING:
     from scheduler.contrib.trimaran.columns import Floats
     from scheduler.sdk.background import Secret
+
+log = logging.getLogger(__name__)
 
 _MEANS: Final = [Load._fields.index("cpu_mean"), Load._fields.index("memory_mean")]
 
@@ -47,7 +50,7 @@ class NodeUsage(sdk.Plugin):
         A missing or stale load is NaN. The input of a simulation is never stale.
         """
         columns, report, size = self._source.columns(state), self._source.report(), state.nodes.size
-        self._source.count_unmeasured(columns, self.name, profile)
+        self._source.count_unmeasured(columns, self.name, profile, log)
         load = columns.load[_MEANS, :size]
         stale_at = report.end + MAX_AGE if report is not None and self._source.poll.live else math.inf
         if now >= stale_at:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import logging
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
@@ -15,11 +14,10 @@ from scheduler.sdk.background import gauge
 
 if TYPE_CHECKING:
     from collections.abc import Callable
+    from logging import Logger
 
     from scheduler import sdk
     from scheduler.contrib.trimaran.report import LoadFeed
-
-log = logging.getLogger(__name__)
 
 _NO_INPUT: Final = f"the input has no NodeMetrics ({NODE_METRICS.resource.api_version})"
 
@@ -79,7 +77,7 @@ class LoadSource:
         cause = self.problem() or f"{self.poll.feed.name} has no measurements under these names"
         return f"nodes without load data score 0: {_abbreviated(names)} ({cause})"
 
-    def count_unmeasured(self, columns: LoadColumns, plugin: str, profile: str) -> None:
+    def count_unmeasured(self, columns: LoadColumns, plugin: str, profile: str, log: Logger) -> None:
         """Export the number of nodes without load, if the load has changed, and log an increase."""
         if self._counted:
             return
