@@ -22,6 +22,7 @@ from scheduler.cycle.group.trigger import PERIOD, Trigger
 from scheduler.cycle.group_scheduler import GroupScheduler
 from scheduler.framework.group import GroupPostFilter, OperationKind
 from scheduler.volcano.cache import JobCache
+from scheduler.volcano.costly_searches import CostlySearches
 from scheduler.volcano.engine import Engine
 from scheduler.volcano.eviction_loops import EvictionLoops
 from scheduler.volcano.evictions import Evictions
@@ -82,6 +83,7 @@ class VolcanoRunner(GroupScheduler):
         self._evictions = Evictions(self._handle, name, self.retries.back_off)
         self._executor = PlanExecutor(scheduler, self.retries, self._latest, self._evict)
         self._loops = EvictionLoops()
+        self._costly = CostlySearches()
         self._holds = Holds(scheduler)
         self._trigger = Trigger(clock)
         self._timer: asyncio.TimerHandle | None = None
@@ -177,7 +179,11 @@ class VolcanoRunner(GroupScheduler):
             if not self._leading and not self.blocked:
                 self._leading = True  # The previous leader may have stopped in the middle of any gang.
                 self._recovery.update(self.cache.jobs)
-            progress = bool(self._run(self._trigger.budget, DIAGNOSES).binds)
+            self._costly.resume_due(start)
+            result = self._run(self._trigger.budget, DIAGNOSES)
+            progress = bool(result.binds)
+            if (delay := self._costly.record(result, self._clock())) is not None:
+                self._trigger.request(delay)
         finally:
             self._trigger.rest(start, progress=progress)
 
@@ -296,7 +302,7 @@ class VolcanoRunner(GroupScheduler):
                 log.exception("A listener failed on the result of a Volcano session")
 
     def _pause_reason(self, group: str) -> str | None:
-        return self._loops.paused.get(group) or self.retries.reason(group)
+        return self._loops.paused.get(group) or self._costly.paused.get(group) or self.retries.reason(group)
 
     def _evict(self, group: str, eviction: Operation) -> None:
         if task := self.cache.tasks.get(eviction.pod.uid):

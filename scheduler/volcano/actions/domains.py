@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING
 import numpy as np
 from msgspec.structs import replace
 
+from scheduler.cache.labels import ABSENT
+from scheduler.framework import names
 from scheduler.volcano.actions.screen import Room, needs_of
 from scheduler.volcano.model.job import requests_of
 from scheduler.volcano.model.resource import EMPTY, Resource
@@ -20,6 +22,7 @@ if TYPE_CHECKING:
     from scheduler.volcano.model.job import Job
     from scheduler.volcano.model.subgroups import SubGroup
     from scheduler.volcano.model.task import Task
+    from scheduler.volcano.nodes.fit import Mask
     from scheduler.volcano.session.session import Session
     from scheduler.volcano.topology.network import Network
     from scheduler.volcano.topology.usage import Amounts
@@ -84,9 +87,11 @@ class DomainChoice:
     def capacity(self, tasks: Sequence[Task], job: Job | None = None) -> Amounts:
         """Return how many of the tasks each domain can take at most. With `job`, its queue's limits count too."""
         most = np.zeros(len(self._tree.names))
-        for need in needs_of(tasks):
-            count = self._room.count(job, need) if job else need.count
-            most += np.minimum(self._tree.total(self._room.per_node(need)), count)
+        for need in (needs := needs_of(tasks)):
+            slots = self._room.per_node(need)
+            if len(needs) == 1:
+                slots = np.where(self._takes_one(tasks), np.minimum(slots, 1), slots)
+            most += np.minimum(self._tree.total(slots), self._room.count(job, need) if job else need.count)
         return most
 
     def closest(self, tasks: Sequence[Task], domains: Domains) -> int:
@@ -128,3 +133,16 @@ class DomainChoice:
             bounds = np.maximum(bounds, best) if ready else bounds + best
             earlier = earlier if ready else earlier + requests_of(tasks)
         return bounds
+
+    def _takes_one(self, replicas: Sequence[Task]) -> Mask | bool:
+        """Return the nodes on which a host port or anti-affinity keeps any two of the replicas apart."""
+        nodes, pod = self._session.nodes, replicas[0].pod
+        if pod.usage.ports and names.NODE_PORTS in nodes.profile.plugins:
+            return True
+        for term in pod.shape.terms.required_anti if names.INTER_POD_AFFINITY in nodes.profile.plugins else ():
+            if pod.namespace in term.namespaces and all(
+                term.selector.matches(t.pod.shape.pod.metadata.labels) for t in replicas
+            ):
+                labeled: Mask = nodes.table.labels(term.topology_key).ids[: nodes.table.size] != ABSENT
+                return labeled
+        return False

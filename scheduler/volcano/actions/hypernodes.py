@@ -13,6 +13,7 @@ import numpy as np
 
 from scheduler.api.hypernodes import HARD
 from scheduler.config.volcano.catalog import NETWORK_TOPOLOGY
+from scheduler.config.volcano.types import Switch
 from scheduler.framework.status import unschedulable
 from scheduler.volcano.actions.allocator import Allocator
 from scheduler.volcano.actions.domains import DomainChoice
@@ -82,11 +83,15 @@ class HyperNodeAllocator(Allocator):
 
     def _why_unconfined(self, job: Job) -> str:
         for topology in job.topologies():
-            if topology.mode == HARD and topology.highest_tier_allowed is None:
-                if not (name := topology.highest_tier_name):
-                    return "it has neither highestTierAllowed nor highestTierName"
-                if name not in self._tree.tier_names:
-                    return f'no HyperNode has the tier name "{name}"'
+            name, limit = topology.highest_tier_name, self._network.hard_limit(topology)
+            if topology.mode != HARD:
+                continue
+            if not self._network.confines:
+                return f"the conf turns off {Switch.HYPER_NODE_GRADIENT}"
+            if limit is None:
+                return f'no HyperNode has the tier name "{name}"' if name else "it has no highestTierAllowed"
+            if len(self._tree.names) == 1 and limit >= self._network.top:
+                return "there are no HyperNodes"
         return ""
 
     def _place_tasks(self, statement: Statement, tasks: TaskQueue) -> None:

@@ -156,6 +156,8 @@ class SessionResult(msgspec.Struct, kw_only=True):
     events: list[GroupEvent] = []
     errors: list[str] = []
     """Exceptions that were contained."""
+    discarded: dict[str, int] = {}
+    """For jobs with a network topology, the operations that were discarded, beyond one for each task."""
     wake_at: float | None = None
     """When the outcome may change without any event, in seconds since the epoch."""
     seconds: float = 0.0

@@ -93,7 +93,10 @@ class Statement:
         return self
 
     def __exit__(self, *_: object) -> None:
-        if self._transaction.operations:
+        if operations := self._transaction.operations:
+            if self.job.has_topology:
+                discarded, key = self._session.result.discarded, self.job.key
+                discarded[key] = discarded.get(key, -len(self.job.tasks)) + len(operations)
             self._transaction.discard()
 
     @property

@@ -55,7 +55,7 @@ class Network:
         if topology is None or topology.mode not in (HARD, SOFT):
             return None
         if topology.mode == HARD:
-            return self._hard_limit(topology)
+            return self.hard_limit(topology)
         inherited = self.limit(job) if sub_group else None
         return self.top if inherited is None else inherited
 
@@ -104,7 +104,8 @@ class Network:
         finally:
             self.anchor = None
 
-    def _hard_limit(self, topology: NetworkTopology) -> int | None:
+    def hard_limit(self, topology: NetworkTopology) -> int | None:
+        """Return the limit of a hard topology, or None if it has none or names an unknown tier."""
         limit, name = topology.highest_tier_allowed, topology.highest_tier_name
         if limit is None:
             limit = self.tree.tier_names.get(name)

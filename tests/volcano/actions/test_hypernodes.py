@@ -1,5 +1,6 @@
 """allocate with HyperNodes."""
 
+from operator import methodcaller
 from random import Random
 from unittest.mock import patch
 
@@ -45,11 +46,14 @@ def test_each_sub_group_stays_in_one_rack():
     assert racks_of(racks.decide().binds) == "aabbbb"
 
 
-def test_one_trial_is_enough_for_a_group_without_sub_groups():
-    racks = Racks(**{name: (2, 2 + index) for index, name in enumerate("abcdefgh")})
-    racks.group("g", 6, *members("g", 6), networkTopology=hard(2))
+@pytest.mark.parametrize("apart", ["", "port", "anti-affinity"])
+def test_one_trial_is_enough_for_a_group_without_sub_groups(apart):
+    racks = Racks(a=(1, 1), b=(4,), c=(2, 2, 1), d=(2, 2, 2))
+    term = {"labelSelector": {}, "topologyKey": "kubernetes.io/hostname"}
+    edits = {"port": methodcaller("host_port", 80), "anti-affinity": methodcaller("requires_pods", term, anti=True)}
+    racks.group("g", 3, *map(edits.get(apart, lambda pod: pod), members("g", 3)), networkTopology=hard(2))
     with patch.object(HyperNodeAllocator, "_round", autospec=True, side_effect=HyperNodeAllocator._round) as trials:
-        assert racks_of(racks.decide().binds) == "c" * 6
+        assert racks_of(racks.decide().binds) == ("ccc" if apart else "bbb")
     assert trials.call_count == 1
 
 
@@ -126,9 +130,10 @@ def test_a_queue_limit_is_not_blamed_on_the_topology():
     assert [hold.limit for hold in racks.decide(tiers=f"{TIERS} proportion").jobs["default/g"].holds] == ["capability"]
 
 
-@pytest.mark.parametrize("topology", [{"highestTierName": "row"}, {}])
+@pytest.mark.parametrize("topology", [{"highestTierName": "row"}, {}, hard(1)])
 def test_a_hard_topology_without_a_known_limit_gets_an_event(topology):
-    racks = Racks(a=(1,), b=(1,))
+    racks = Racks(spine=False)
+    racks.node("a0", 2)
     racks.group("g", 2, *members("g", 2), networkTopology=topology)
     result = racks.decide()
     assert (len(result.binds), [event.reason for event in result.events]) == (2, ["TopologyIgnored"])
@@ -184,7 +189,14 @@ def random_racks(random):
         if random.random() < 0.6:
             spec["subGroupPolicy"] = parts(size, random.randint(0, 2), random.choice([None, SOFT, hard(1)]))
         pods = members(name, size * random.randint(2, 3), random.choice("112"), per_part=size)
-        pods = [pod.host_port(80) for pod in pods] if random.random() < 0.3 else pods
+        apart = {
+            "labelSelector": {"matchLabels": random.choice([{}, {"part": "0"}])},
+            "topologyKey": "kubernetes.io/hostname",
+        }
+        edit = random.choice(
+            [*[lambda pod: pod] * 4, lambda pod: pod.host_port(80), methodcaller("requires_pods", apart, anti=True)]
+        )
+        pods = list(map(edit, pods))
         racks.group(name, random.choice([len(pods), len(pods), size]), *pods, **spec)
     return racks
 
@@ -260,6 +272,6 @@ def test_no_hard_limit_is_exceeded_and_no_sub_group_is_split():
 
 
 def test_an_exceeded_limit_is_noticed(monkeypatch):
-    monkeypatch.setattr(Network, "_hard_limit", lambda *_: 3)
+    monkeypatch.setattr(Network, "hard_limit", lambda *_: 3)
     with pytest.raises(AssertionError):
         check_limits(range(100, 160))
