@@ -111,29 +111,6 @@ class DomainChoice:
         counts = self._tree.total(np.bincount(placed, minlength=len(self._tree.cells)))
         return scores, counts / len(tasks) * network.domain_scale
 
-    def best_possible(self, sheet: Worksheet, domains: Domains, failed: set[int]) -> Amounts:
-        """Return an upper bound of the job's score in each domain. `failed` are the domains to disregard."""
-        job, bounds, earlier = sheet.job, np.zeros(len(domains)), EMPTY
-        assert job.sub_groups is not None
-        spans = np.stack([domains, self._tree.ends[domains]], axis=1).ravel()
-        ready = self._session.tiers.job_ready(job)  # Then the turn ends with the first sub-group that is placed.
-        for sub_group in sheet.queued():
-            tasks = sheet.tasks[sub_group]
-            if job.sub_groups.policies and not ready and len(tasks) > self.missing(job, sub_group):
-                return np.full(len(domains), np.inf)  # It may be placed in several rounds, and each one scores.
-            scores = np.add(*self.scores(sub_group, earlier))
-            if self._network.limit(job, sub_group) is None:
-                best = scores[domains]
-            else:
-                viable = self.viable(sheet, sub_group, self.allowed(sheet, sub_group))
-                reachable = np.zeros(len(scores) + 1)
-                reachable[viable] = scores[viable]
-                reachable[list(failed)] = 0
-                best = np.maximum.reduceat(reachable, spans)[::2]
-            bounds = np.maximum(bounds, best) if ready else bounds + best
-            earlier = earlier if ready else earlier + requests_of(tasks)
-        return bounds
-
     def _takes_one(self, replicas: Sequence[Task]) -> Mask | bool:
         """Return the nodes on which a host port or anti-affinity keeps any two of the replicas apart."""
         nodes, pod = self._session.nodes, replicas[0].pod

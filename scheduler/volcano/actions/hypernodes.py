@@ -16,6 +16,7 @@ from scheduler.config.volcano.catalog import NETWORK_TOPOLOGY
 from scheduler.config.volcano.types import Switch
 from scheduler.framework.status import unschedulable
 from scheduler.volcano.actions.allocator import Allocator
+from scheduler.volcano.actions.bounds import ScoreBounds
 from scheduler.volcano.actions.domains import DomainChoice
 from scheduler.volcano.actions.placing import Scope
 from scheduler.volcano.actions.shortfall import Shortfall
@@ -60,6 +61,7 @@ class HyperNodeAllocator(Allocator):
         super().__init__(session)
         self._network, self._tree = network, network.tree
         self._choice = DomainChoice(session, network)
+        self._bounds = ScoreBounds(session.tiers, network, self._choice)
         self._follows_nominations = not {"gangpreempt", "gangreclaim"}.isdisjoint(session.conf.actions)
         self._failed: set[int] = set()
         """The domains in which the only sub-group of the current turn failed."""
@@ -122,7 +124,7 @@ class HyperNodeAllocator(Allocator):
 
     def _place_in_best(self, statement: Statement, sheet: Worksheet, domains: Domains) -> Worksheet | None:
         """Place the job in the domain where its sub-groups score most. Return the remaining work, or None."""
-        bounds = self._choice.best_possible(sheet, domains, self._failed) if len(domains) > 1 else np.zeros(1)
+        bounds = self._bounds.best_possible(sheet, domains, self._failed) if len(domains) > 1 else np.zeros(1)
         order = np.argsort(-bounds, kind="stable")
         best: _Trial | None = None
         for domain, to_beat in zip(domains[order].tolist(), [*bounds[order[1:]].tolist(), -np.inf], strict=True):

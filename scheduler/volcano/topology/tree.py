@@ -78,6 +78,11 @@ class Tree:
         """Return whether `inner` is `outer` or below it."""
         return bool(outer <= inner < self.ends[outer])
 
+    def are_disjoint(self, domains: Domains) -> bool:
+        """Return whether no node belongs to two of the domains."""
+        cells = self._pair_cells[np.isin(self._pair_domains, domains)]
+        return len(np.unique(cells)) == len(cells)
+
     def join(self, left: int, right: int) -> int:
         """Return the lowest common ancestor, or the other domain if one is NO_DOMAIN."""
         if NO_DOMAIN in (left, right):

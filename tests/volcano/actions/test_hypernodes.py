@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from scheduler.api.hypernodes import HYPER_NODES
 from scheduler.cache.objects import NOT_LISTED
+from scheduler.volcano.actions.bounds import ScoreBounds
 from scheduler.volcano.actions.domains import DomainChoice
 from scheduler.volcano.actions.hypernodes import HyperNodeAllocator
 from scheduler.volcano.actions.replicas import ReplicaSearch
@@ -55,6 +56,16 @@ def test_one_trial_is_enough_for_a_group_without_sub_groups(apart):
     with patch.object(HyperNodeAllocator, "_round", autospec=True, side_effect=HyperNodeAllocator._round) as trials:
         assert racks_of(racks.decide().binds) == ("ccc" if apart else "bbb")
     assert trials.call_count == 1
+
+
+def test_equal_sub_groups_are_tried_only_in_the_spine_that_scores_best():
+    racks = Racks(a=(2,), b=(3,), c=(3,), d=(3,), e=(2,), f=(2,), spine=False)
+    for spine in ("ab", "cd", "ef"):
+        racks.hyper_node(spine, 2, exactly("HyperNode", *spine))
+    racks.group("g", 4, *members("g", 4, per_part=2), subGroupPolicy=parts(2, 2, hard(1)), networkTopology=hard(2))
+    with patch.object(HyperNodeAllocator, "_round", autospec=True, side_effect=HyperNodeAllocator._round) as trials:
+        assert racks_of(racks.decide().binds) == "eeff"
+    assert trials.call_count == 2
 
 
 def test_a_replacement_stays_with_the_running_members():
@@ -248,7 +259,7 @@ def test_the_shortcuts_decide_as_a_trial_in_every_domain_does():
 
 
 def test_a_wrong_bound_is_noticed(monkeypatch):
-    monkeypatch.setattr(DomainChoice, "best_possible", lambda _self, _sheet, domains, _: np.zeros(len(domains)))
+    monkeypatch.setattr(ScoreBounds, "best_possible", lambda _self, _sheet, domains, _: np.zeros(len(domains)))
     with pytest.raises(AssertionError, match="another domain scores more"):
         check_search(range(60))
 
