@@ -156,6 +156,38 @@ def test_a_replaced_pod_waits_for_its_rack_also_after_a_restart(topology_cluster
         assert_clean_exit(berth)
 
 
+def test_gangpreempt_frees_one_spine_and_evicts_no_more_after_a_restart(topology_cluster, work):
+    conf = CONF.replace("backfill", "gangpreempt")
+    work.api.apply(
+        {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", "metadata": {"name": "top"}, "value": 9}
+    )
+
+    def victims():
+        pods = work.api.list(work.pods)
+        return "".join(sorted(one["spec"]["nodeName"][0] for one in pods if "deletionTimestamp" in one["metadata"]))
+
+    def set_finalizers(*finalizers):
+        for number in range(12):
+            work.api.patch(f"{work.pods}/low-{number}", {"metadata": {"finalizers": finalizers}}, kind="merge")
+
+    with start(topology_cluster, "evicting", conf):
+        work.gang("low", 12)
+        work.wait_for_phase("low", "Running", running=12)
+        set_finalizers("example.com/slow")
+        work.parts("job", 2, 3, networkTopology={"highestTierName": "spine"}, priorityClassName="top")
+        eventually("the group is nominated", lambda: str(work.api.list(work.pods)).count("'nominatedNodeName'") == 6)
+        eventually("the spine's pods are evicted", lambda: victims() == "aaaabbbb")
+        work.wait_for_event("low", "Evict: gangpreempt")
+    with start(topology_cluster, "resuming", conf) as berth:
+        work.gang("probe", 1, minResources={"cpu": "99"})
+        work.wait_for_phase("probe", "Pending")
+        assert victims() == "aaaabbbb"
+        set_finalizers()
+        work.wait_for_phase("job", "Running", running=6)
+        assert ({work.racks("job-0"), work.racks("job-1")}, work.racks("low")) == ({"aaa", "bbb"}, "cccc")
+        assert_clean_exit(berth)
+
+
 def test_an_edited_hyper_node_or_node_label_wakes_a_waiting_group(topology_cluster, work):
     work.api.delete(f"{HYPER_NODES}/b")
     work.api.delete(f"{HYPER_NODES}/ab")

@@ -42,3 +42,9 @@ async def test_costly_groups_of_a_namespace_are_searched_in_turns_while_others_a
 async def test_a_cheap_search_is_repeated_in_every_session():
     rig = hopeless_rig("g")
     assert [await searched(rig, 11) for _ in range(2)] == [["g"], ["g"]]
+
+
+async def test_single_steps_as_in_a_simulation_do_not_pause(monkeypatch):
+    monkeypatch.setattr(costly_searches, "MAX_TRIALS", 2)
+    rig = hopeless_rig("g")
+    assert [list((await rig.runner.step()).discarded) for _ in range(2)] == [["default/g"]] * 2

@@ -2,7 +2,7 @@
 
 import pytest
 
-from scheduler.api.volcano import PREEMPTABLE
+from scheduler.api.volcano import COOLDOWN_TIME, PREEMPTABLE
 from scheduler.volcano.actions.bundles import bundles_of
 from scheduler.volcano.kinds import POD_GROUPS
 from tests.volcano.engine_harness import member, names
@@ -114,6 +114,20 @@ def test_gangreclaim_takes_what_a_queue_borrowed_from_the_group_that_loses_least
     racks.group("w", 1, *running("w", "a0"), queue="other")
     racks.group("g", 1, member("g0"))
     assert names(racks.decide(RECLAIM, "gang capacity").evictions) == evicted
+
+
+@pytest.mark.parametrize(
+    ("tiers", "evicted"), [("gang pdb cdp proportion", 1), ("gang | capacity", 1), ("gang capacity", 0)]
+)
+def test_only_some_plugins_of_the_first_tier_protect_victims(tiers, evicted):
+    racks = Racks(a=(2,))
+    for name in ("default", "other"):
+        racks.queue(name, deserved={"cpu": "1"})
+    cooling = member("v0", on="a0").label(**{COOLDOWN_TIME: "900000h"}).condition("PodScheduled", "True", "")
+    racks.group("v", 1, cooling, queue="other")
+    racks.add(member("x0", on="a0"))
+    racks.group("g", 1, member("g0"))
+    assert len(racks.decide(RECLAIM, tiers).evictions) == evicted
 
 
 @pytest.mark.parametrize(

@@ -134,6 +134,19 @@ def test_the_hold_names_the_closest_domain_and_what_it_lacks(spec, size, message
     assert message in racks.decide().jobs["default/g"].condition.message
 
 
+def test_a_member_on_a_deleted_node_is_disregarded():
+    racks = Racks(a=(1,), b=(4,))
+    racks.group("g", 3, member("g0", on="a0"), member("g1", on="gone"), member("g2"), networkTopology=hard(1))
+    assert "the closest is a (tier 1)" in racks.held()
+
+
+def test_backfill_ignores_the_topology():
+    racks = Racks(a=(1,), b=(1,))
+    pods = member("g0", on="a0"), member("g1", "").node_selector({"rack": "b"})
+    racks.group("g", 2, *pods, networkTopology=hard(1))
+    assert racks_of(racks.decide("enqueue, allocate, backfill").binds) == "b"
+
+
 def test_a_queue_limit_is_not_blamed_on_the_topology():
     racks = Racks(a=(4,), b=(4,))
     racks.queue("default", capability={"cpu": "2"})
@@ -161,12 +174,13 @@ def test_a_broken_tree_holds_only_the_groups_that_need_the_broken_part():
     assert "tree is broken: a has several parents: other and spine (and 1 more)" in result.jobs["default/g"].fit_error
 
 
+@pytest.mark.parametrize(("tier", "fault"), [("two", "HyperNode top is invalid"), (1001, "top: its tier is not")])
 @pytest.mark.parametrize("topology", [hard(2), {"highestTierName": "top"}])
-def test_an_unreadable_hypernode_does_not_widen_a_hard_limit(topology):
+def test_an_unreadable_hypernode_does_not_widen_a_hard_limit(topology, tier, fault):
     racks = Racks(a=(1,), b=(1,), spine=False)
-    racks.hyper_node("top", "two", exactly("HyperNode", "a"))
+    racks.hyper_node("top", tier, exactly("HyperNode", "a"))
     racks.group("g", 2, *members("g", 2), networkTopology=topology)
-    assert "HyperNode top is invalid" in racks.held()
+    assert fault in racks.held()
 
 
 @pytest.mark.parametrize(("error", "bound"), [(NOT_LISTED, ["p0"]), ("forbidden", ["p0", "s0"])])

@@ -19,7 +19,9 @@ def test_a_pattern_selects_what_re2_selects(pattern):
     assert list(filter(compile_pattern(pattern).search, NAMES)) == expected
 
 
-@pytest.mark.parametrize("pattern", ["(", "n(?=o)", r"(a)\1", "a{,3}", "a*+", r"\pL", "[[:^digit:]]", r"a\Z", "(?U)a"])
+@pytest.mark.parametrize(
+    "pattern", ["(", "n(?=o)", r"(a)\1", "a{,3}", "a*+", r"\pL", "[[:^digit:]]", r"a\Z", "(?U)a", r"\Qa", "(?<x>a)"]
+)
 def test_an_invalid_pattern_or_one_with_another_meaning_is_refused(pattern):
     with pytest.raises(ValueError, match=r"not supported|at position"):
         compile_pattern(pattern)
