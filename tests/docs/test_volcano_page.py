@@ -1,6 +1,7 @@
 """The Volcano page lists every action and plugin, and its samples work."""
 
 import json
+import shlex
 from pathlib import Path
 
 import pytest
@@ -8,6 +9,7 @@ from markdown_it import MarkdownIt
 
 from scheduler.cli.main import main
 from scheduler.config.volcano import catalog
+from tests.docs.console import steps
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGE = (ROOT / "docs/volcano.md").read_text(encoding="utf-8")
@@ -41,3 +43,10 @@ def test_gang_sample_binds_both_pods_or_none(tmp_path, capsys, cpu, bound):
     pods = json.loads(capsys.readouterr().out)["decisions"]
     assert [pod["node"] for pod in pods].count("n") == bound
     assert len(pods) == 2
+
+
+def test_the_topology_example_prints_what_its_page_shows(monkeypatch, capsys):
+    monkeypatch.chdir(ROOT)
+    (step,) = steps("volcano-topology.md")
+    main(shlex.split(step.command)[1:])
+    assert step.matches(capsys.readouterr().out)
