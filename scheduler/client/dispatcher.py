@@ -59,6 +59,8 @@ class Dispatcher(Writer):
     for each event that is sent without a task. See ``StatusWriter`` for ``unbound_version``.
     """
 
+    bind_annotations = None
+
     def __init__(
         self,
         session: Session,

@@ -275,6 +275,8 @@ class MemoryCluster(Source, EventSink):
 class MemoryWriter(Writer):
     """Adapts a MemoryCluster's synchronous writes to ``interface.Writer``."""
 
+    bind_annotations = None
+
     def __init__(self, cluster: MemoryCluster) -> None:
         self._cluster = cluster
 
