@@ -8,7 +8,7 @@ from scheduler.api.selectors import EVERYTHING, SelectorError, compile_label_sel
 from scheduler.cache.nodes import NodeView
 from scheduler.concurrency.suspension import checkpoint
 from scheduler.framework.vector.node_match import LabelMatch
-from scheduler.volcano.topology.patterns import compile_pattern
+from scheduler.volcano.topology.patterns import matching
 
 if TYPE_CHECKING:
     from scheduler.api.hypernodes import MemberSelector
@@ -44,11 +44,10 @@ class NodeMembers:
 
     def _matching(self, pattern: str) -> set[str]:
         checkpoint()
+        known = self._known.get(pattern)
         try:
-            search = compile_pattern(pattern).search
+            found = matching(pattern, self._names if known is None else self._new)
         except ValueError as exc:
             raise ValueError(f'its pattern "{pattern}" cannot be used: {exc}') from exc
-        known = self._known.get(pattern)
-        found = set(filter(search, self._names if known is None else self._new))
         self._matches[pattern] = found | (known & self._names if known else set())
         return self._matches[pattern]

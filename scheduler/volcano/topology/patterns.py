@@ -1,29 +1,38 @@
-"""Compiles the RE2 patterns that select nodes by name, which consist of lowercase letters, digits, "-" and "."."""
+"""Matches the RE2 patterns that select nodes by name.
+
+RE2 is available only through the CEL library, which takes about 5 µs for each name. So Python's `re` serves the simple
+patterns, for which it means the same and cannot backtrack for long.
+"""
 
 from __future__ import annotations
 
 import re
-import warnings
-from typing import Final
+from contextlib import suppress
+from typing import TYPE_CHECKING, Final
 
-_CLASSES: Final = {"alnum": "a-z0-9", "alpha": "a-z", "digit": "0-9", "lower": "a-z", "word": r"\w", "xdigit": "0-9a-f"}
-_TOKEN: Final = re.compile(r"\\.|\[:(\^?\w+):\]|\(\?(?:[=!>#(]|<[=!]|P=)|[*+?}]\+|\{,", re.DOTALL)
-_OTHER_MEANING: Final = frozenset(rf"\{letter}" for letter in "123456789NUZu")
+from scheduler.devices.cel_library import cel_problem
 
+if TYPE_CHECKING:
+    from collections.abc import Collection
 
-def compile_pattern(pattern: str) -> re.Pattern[str]:
-    """Return an equivalent Python pattern. Raises ValueError if it is invalid, or if the two syntaxes disagree."""
-    try:
-        with warnings.catch_warnings(action="ignore"):  # about "[[" and "--", which both read as plain characters
-            return re.compile(_TOKEN.sub(_translate, pattern), re.ASCII)
-    except (re.error, OverflowError, RecursionError) as exc:
-        raise ValueError(str(exc)) from exc
+_ATOM: Final = r"(?:[\w.-]|\\[dw.-]|\[\^?(?:[\w.]-?)+\])"
+_SIMPLE: Final = re.compile(rf"(?:{_ATOM}(?:[*+?]|\{{\d\d?(?:,\d\d?)?\}})?|[$^|)]|\((?:\?:)?)*+", re.ASCII)
+_CHOICE: Final = re.compile(r"[*+?{(]")
+_MAX_CHOICES: Final = 3
 
 
-def _translate(match: re.Match[str]) -> str:
-    token = match[0]
-    if match[1] in _CLASSES:
-        return _CLASSES[match[1]]
-    if token.startswith("\\") and token not in _OTHER_MEANING:
-        return r"\Z" if token == r"\z" else token
-    raise ValueError(f'"{token}" is not supported')
+def matching(pattern: str, names: Collection[str]) -> set[str]:
+    """Return the names that contain a match. Raises ValueError if the pattern is invalid or cannot be evaluated."""
+    if _SIMPLE.fullmatch(pattern) and len(_CHOICE.findall(pattern)) <= _MAX_CHOICES:
+        with suppress(re.error):
+            return set(filter(re.compile(pattern, re.ASCII).search, names))
+    if cel_problem():
+        raise ValueError("it needs the Python package cel-expr-python")
+    from cel_expr_python import cel
+
+    types = {"names": cel.Type.List(cel.Type.STRING), "pattern": cel.Type.STRING}
+    program = cel.NewEnv(variables=types).compile("names.filter(n, n.matches(pattern))")
+    result = program.eval(data={"names": ["", *names], "pattern": pattern})  # Without names, errors would pass.
+    if result.type() == cel.Type.ERROR:
+        raise ValueError(str(result.value()))
+    return set(result.plain_value()) - {""}
