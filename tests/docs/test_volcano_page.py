@@ -50,3 +50,9 @@ def test_the_topology_example_prints_what_its_page_shows(monkeypatch, capsys):
     (step,) = steps("volcano-topology.md")
     main(shlex.split(step.command)[1:])
     assert step.matches(capsys.readouterr().out)
+
+
+def test_a_simulation_reports_a_topology_without_effect(capsys):
+    main(["simulate", "-f", str(ROOT / "docs/examples/topology"), "--volcano-conf=default", "-o", "json"])
+    findings = json.loads(capsys.readouterr().out)["findings"]
+    assert [one["subject"] for one in findings if "has no effect" in one["message"]] == ["PodGroup default/training"]

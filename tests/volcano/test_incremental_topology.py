@@ -12,6 +12,9 @@ from tests.volcano import test_incremental
 from tests.volcano.test_incremental import ZONE, History, replay
 from tests.volcano.topology.harness import SOFT, hard
 
+EVICTING = (227, 263)
+"""The seeds of histories in which a group that was blocked later evicts gangs."""
+
 
 class TopologyHistory(History):
     def __init__(self, random):
@@ -48,7 +51,7 @@ def with_topology(monkeypatch):
     monkeypatch.setattr(test_incremental, "History", TopologyHistory)
 
 
-@pytest.mark.parametrize("seed", range(25))
+@pytest.mark.parametrize("seed", [*range(25), *EVICTING])
 def test_sessions_that_skip_blocked_groups_equal_sessions_from_scratch(seed):
     replay(seed)
 
@@ -56,4 +59,4 @@ def test_sessions_that_skip_blocked_groups_equal_sessions_from_scratch(seed):
 def test_a_wrong_proof_for_gang_evictions_is_noticed(monkeypatch):
     monkeypatch.setattr(_GangEviction, "_is_futile", lambda *_: True)
     with pytest.raises(AssertionError):
-        list(map(replay, range(200)))
+        list(map(replay, EVICTING))

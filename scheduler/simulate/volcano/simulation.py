@@ -91,6 +91,7 @@ class VolcanoSimulation(Simulation):
         self._idle_sessions, self._changes_seen = 0, -1
         self._evictions: dict[str, EvictedPod] = {}
         self._last = SessionResult()
+        self._warnings: dict[tuple[str, str], str] = {}
         self._top_scores: dict[str, dict[str, dict[str, float]]] = {}
         self._original_nodes = world.original_nodes
         self._job_findings_from = len(given.findings) if given is not None else 0
@@ -155,6 +156,9 @@ class VolcanoSimulation(Simulation):
             from scheduler.simulate.volcano.network import network_findings
 
             self.findings += network_findings(self.runner.engine, self._original_nodes)
+        self.findings += [
+            Finding(FindingKind.NOTE, f"PodGroup {key}", text) for (key, _), text in self._warnings.items()
+        ]
         uncreated = list(self.jobs.uncreated(self.cluster))
         pods = [pod for pod in self.cluster.list(PODS) if not (is_terminal(pod) or is_terminating(pod))]
         members = (pod for pod in pods if key_of(pod) in self._members)
@@ -197,6 +201,7 @@ class VolcanoSimulation(Simulation):
         await self.scheduler.settle()
         if self._last.errors:
             raise ManifestError(f"a Volcano session failed: {self._last.errors[0]}")
+        self._warnings |= {(one.job, one.reason): one.message for one in self._last.events if one.type == "Warning"}
         self._top_scores |= {key: bind.top for key, bind in self._last.binds.items() if bind.top}
         if self.timeline is None:  # It counts the victims itself.
             self._record_evictions()

@@ -10,7 +10,7 @@ from scheduler.volcano.model.job import requests_of
 from scheduler.volcano.model.subgroups import SubGroup
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
+    from collections.abc import Container, Iterable, Iterator, Sequence
 
     from scheduler.volcano.model.job import Job
     from scheduler.volcano.model.resource import Resource
@@ -39,6 +39,19 @@ def bundles_of(job: Job, candidates: Iterable[Task]) -> Iterator[Bundle]:
     for whole, members in enumerate((spare, [task for task in tasks if task not in taken])):
         if members:
             yield Bundle(job, members, bool(whole))
+
+
+def nearest_first(bundles: Sequence[Bundle], nodes: Container[str]) -> list[Bundle]:
+    """Move the bundles with tasks on some nodes to the front. Spare tasks on other nodes stay behind."""
+    near, far = [], []
+    for bundle in bundles:
+        here = [task for task in bundle.tasks if task.node in nodes]
+        if bundle.whole and here:
+            near.append(bundle)
+            continue
+        near.append(bundle._replace(tasks=here))
+        far.append(bundle._replace(tasks=[task for task in bundle.tasks if task.node not in nodes]))
+    return [bundle for bundle in (*near, *far) if bundle.tasks]
 
 
 def _spare(job: Job, tasks: Sequence[Task]) -> Iterator[Task]:

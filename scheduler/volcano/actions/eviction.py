@@ -24,6 +24,11 @@ if TYPE_CHECKING:
     from scheduler.volcano.session.session import Session
 
 NEVER: Final = "Never"
+_NO_PREEMPTION: Final = Hold(
+    "a group with a network topology does not preempt, unless the conf has the action gangpreempt",
+    limit="preempt",
+    stage="preempt",
+)
 
 
 def starving_jobs(session: Session, *, with_topology: bool = True) -> dict[str, list[Job]]:
@@ -35,8 +40,11 @@ def starving_jobs(session: Session, *, with_topology: bool = True) -> dict[str, 
             starving = session.tiers.job_starving(job)
         return starving  # noqa: RET504 - `isolate` catches exceptions
 
-    jobs = (job for job in session.waiting_jobs() if with_topology or not job.has_topology)
-    return by_queue(filter(session.by_demand(is_starving), jobs))
+    starving = list(filter(session.by_demand(is_starving), session.waiting_jobs()))
+    excluded = set() if with_topology else {job for job in starving if job.has_topology}
+    for job in () if "gangpreempt" in session.conf.actions else excluded:
+        session.held(job, _NO_PREEMPTION)
+    return by_queue(job for job in starving if job not in excluded)
 
 
 def worth_trying(session: Session, task: Task) -> Mask:

@@ -5,13 +5,14 @@ Source: volcano pkg/scheduler/actions/gangpreempt, gangreclaim and utils/simulat
 
 from __future__ import annotations
 
-from itertools import filterfalse, islice
+from itertools import chain, filterfalse, islice
 from typing import TYPE_CHECKING, Final
 
 import numpy as np
 from msgspec.structs import replace
 
 from scheduler.config.volcano.catalog import NETWORK_TOPOLOGY
+from scheduler.volcano.actions.bundles import nearest_first
 from scheduler.volcano.actions.eviction import NEVER, starving_jobs
 from scheduler.volcano.actions.gang_victims import GangVictims
 from scheduler.volcano.actions.screen import Room, Screen, needs_of
@@ -19,6 +20,7 @@ from scheduler.volcano.actions.search import NodeSearch
 from scheduler.volcano.actions.worksheet import Worksheet, placeable_tasks
 from scheduler.volcano.model.job import requests_of
 from scheduler.volcano.model.resource import Resource
+from scheduler.volcano.model.result import Hold
 from scheduler.volcano.session.statement import Statement
 
 if TYPE_CHECKING:
@@ -73,7 +75,8 @@ class _GangEviction:
     def _is_futile(self, job: Job, _needs: object) -> bool:
         """Return whether no victims could make room, in any domain."""
         tasks = [task for _, batch in self._batches(job) for task in batch]
-        return not tasks or not self._could_fit(tasks, self._victims.candidates(job), self._nodes(_CLUSTER))
+        candidates = self._victims.candidates(job)
+        return not (tasks and candidates and self._could_fit(tasks, candidates, self._nodes(_CLUSTER)))
 
     def _evict_for(self, job: Job) -> None:
         session, batches = self._session, self._batches(job)
@@ -84,13 +87,29 @@ class _GangEviction:
         whole = replace(tasks[0], request=need)
         if self._reclaim and session.held(job, session.tiers.check_preemptive(session.queues[job.queue], whole)):
             return
-        if not self._could_fit(tasks, self._victims.candidates(job), self._nodes(_CLUSTER)):
+        if not (candidates := self._victims.candidates(job)):
             return
-        for domain, bundles in islice(self._options(job, tasks, need), self._max_domains):
-            with Statement(session, job) as statement:
-                if self._make_room(statement, batches, domain, bundles, need):
-                    statement.commit()
+        if self._could_fit(tasks, candidates, self._nodes(_CLUSTER)):
+            for domain, bundles in islice(self._options(job, tasks, need), self._max_domains):
+                if self._evict_in(job, batches, domain, bundles):
                     return
+        if len(tasks) > job.min_member - job.ready_count > 0:
+            message = f"{self._action} needs room for all {len(tasks)} pending members, even those above the minimum"
+            session.held(job, Hold(message, limit=self._action, stage="preempt"))
+
+    def _evict_in(self, job: Job, batches: _Batches, domain: int, bundles: Sequence[Bundle]) -> bool:
+        """Commit the evictions that make room in a domain, and return whether there are such.
+
+        Volcano evicts every bundle up to the one that suffices. Here that finds the nodes, whose pods go first.
+        """
+        with Statement(self._session, job) as trial:
+            if not self._make_room(trial, batches, domain, bundles, trial=True):
+                return False
+            used = {step.placement.node for step in trial.steps()}
+        with Statement(self._session, job) as statement:
+            if found := self._make_room(statement, batches, domain, nearest_first(bundles, used), trial=False):
+                statement.commit()
+        return found
 
     def _batches(self, job: Job) -> _Batches:
         """Return the pending tasks by sub-group. A job that is ready makes room for one sub-group at a time."""
@@ -119,6 +138,8 @@ class _GangEviction:
             return [within]
         location = network.location((sub_group or job).tasks.values(), pipelined=True)
         allowed = network.allowed(network.limit(job, sub_group), location, within)
+        if sub_group is None and location < 0 and job.min_resources is not None and network.limit(job) is not None:
+            allowed = allowed[network.usage.could_hold(job.min_resources)[allowed]]
         order = np.lexsort((network.usage.missing_share(need)[allowed], -network.tree.tiers[allowed]))
         return list(allowed[order].tolist())
 
@@ -130,9 +151,9 @@ class _GangEviction:
         return Resource.from_counts({name: future_idle(name, every)[nodes].clip(min=0).sum() for name in need.names()})
 
     def _could_fit(self, tasks: Sequence[Task], victims: Sequence[Task], nodes: Mask) -> bool:
-        """Return whether there are victims that free enough in total, and nodes that are large enough."""
+        """Return whether the victims would free enough in total, and there are nodes that are large enough."""
         need = requests_of(tasks)
-        if not victims or not need.fits(self._free(need, nodes) + requests_of(victims)):
+        if not need.fits(self._free(need, nodes) + requests_of(victims)):
             return False
         first = needs_of(tasks[:1])[0]
         large = nodes & self._room.nodes(first)
@@ -141,12 +162,19 @@ class _GangEviction:
         return bool(large.any())
 
     def _make_room(
-        self, statement: Statement, batches: _Batches, domain: int, bundles: Sequence[Bundle], need: Resource
+        self, statement: Statement, batches: _Batches, domain: int, bundles: Sequence[Bundle], *, trial: bool
     ) -> bool:
-        """Evict one bundle after another until the job is pipelined. Volcano evicts one even if none is needed."""
+        """Evict one bundle after another until the job is pipelined.
+
+        A `trial` only looks for nodes: it disregards how much the victims' queues have borrowed, and may give up.
+        """
+        need = requests_of(task for _, batch in batches for task in batch)
         nodes = self._nodes(domain)
         available = self._free(need, nodes)
-        for victims in ((), *(bundle.tasks for bundle in bundles)):
+        for victims in chain([()], (one.tasks if trial else self._victims.takes(one) for one in bundles)):
+            if trial and self._session.is_exhausted(statement.job):
+                break
+            self._session.spend(statement.job, len(victims))
             for victim in victims:
                 statement.evict(victim, self._action)
             available += requests_of(victims)
@@ -169,10 +197,12 @@ class _GangEviction:
     def _pipeline(self, statement: Statement, sub_group: SubGroup | None, tasks: Sequence[Task], within: Mask) -> bool:
         """Pipeline and nominate all the tasks on some nodes, or none of them."""
         session, nodes, job = self._session, self._session.nodes, statement.job
+        session.spend(job)
         if any(self._room.per_node(need)[within].sum() < need.count for need in needs_of(tasks)):
             return False
         with Statement(session, job) as attempt:
             for task in tasks:
+                session.spend(job)
                 search = NodeSearch(session, task, probe=True)
                 if search.error is not None or session.tiers.check_allocatable(session.queues[job.queue], task):
                     return False

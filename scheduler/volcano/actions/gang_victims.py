@@ -12,7 +12,7 @@ from scheduler.volcano.actions.eviction import evictable_tasks
 from scheduler.volcano.model.task import TaskStatus
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Iterable, Sequence
 
     from scheduler.volcano.model.job import Job
     from scheduler.volcano.model.resource import Resource
@@ -24,7 +24,9 @@ class GangVictims:
     """The running tasks of other queues if the action is to `reclaim`, and otherwise those of lower priority."""
 
     def __init__(self, session: Session, *, reclaim: bool, allow_whole: bool) -> None:
-        self._session, self._reclaim, self._allow_whole = session, reclaim, allow_whole
+        self._session, self._reclaim = session, reclaim
+        # Without shares, two queues could break each other's gangs for ever.
+        self._allow_whole = allow_whole and (bool(session.tiers.lenders) or not reclaim)
         self._known: tuple[object, list[Task]] | None = None
 
     def candidates(self, job: Job) -> list[Task]:
@@ -50,8 +52,13 @@ class GangVictims:
         return [
             new
             for new, old in zip(kept, bundles, strict=True)
-            if (self._allow_whole and new.tasks == old.tasks if new.whole else new.tasks)
+            if (self._allow_whole and new.tasks == old.tasks if new.whole else new.tasks) and self.takes(new)
         ]
+
+    def takes(self, bundle: Bundle) -> Sequence[Task]:
+        """Return the part of a bundle that may go now. Reclaiming needs a queue that is above its deserved share."""
+        borrowed = self._session.tiers.borrowed(bundle.tasks) if self._reclaim else bundle.tasks
+        return bundle.tasks if borrowed and bundle.whole else borrowed
 
     def _jobs(self, job: Job) -> Iterable[Job]:
         usage, queues = self._session.jobs.usage, self._session.queues

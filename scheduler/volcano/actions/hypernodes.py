@@ -6,7 +6,7 @@ computed or bounded beforehand, so the trials here run from the best down, and u
 
 from __future__ import annotations
 
-from itertools import groupby
+from itertools import groupby, takewhile
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 import numpy as np
@@ -114,6 +114,9 @@ class HyperNodeAllocator(Allocator):
 
     def _candidates(self, sheet: Worksheet, part: SubGroup | None, within: int) -> Iterator[Domains]:
         """Yield the domains to try, tier by tier. The one in which gang eviction has made room comes first."""
+        if self._session.is_exhausted(sheet.job):
+            return
+        self._session.spend(sheet.job)
         allowed = self._choice.allowed(sheet, part, within)
         if self._follows_nominations and len(allowed) > 1:
             tasks = sheet.tasks[part] if part else sheet.queued_tasks()
@@ -135,10 +138,13 @@ class HyperNodeAllocator(Allocator):
                         statement.merge(attempt)
                         return rest
                     best = _Trial(score, rest, attempt.steps())
-            if best is not None and best.score >= to_beat - _ROUNDING:
+            stop = self._session.is_exhausted(sheet.job)
+            if best is not None and (stop or best.score >= to_beat - _ROUNDING):
                 self._session.notes[sheet.job.key].forget(sheet.queued_tasks())
                 statement.replay(best.steps)
                 return best.sheet
+            if stop:
+                break
         return None
 
     def _fill_domain(self, attempt: Statement, sheet: Worksheet, domain: int) -> float | None:
@@ -160,15 +166,17 @@ class HyperNodeAllocator(Allocator):
             ranked = domains[np.lexsort((-bonuses[domains], -scores[domains]))].tolist()
             for score, equals in groupby(ranked, scores.item):
                 untried = list(equals)[::-1]
-                while untried:
+                while untried and not self._session.is_exhausted(sheet.job):
                     domain = untried.pop()
                     # The bonus applies only if another domain with the same score works too.
-                    tied = bool(bonuses[domain]) and any(self._works(sheet, sub_group, other) for other in untried)
+                    rivals = takewhile(lambda _: not self._session.is_exhausted(sheet.job), untried)
+                    tied = bool(bonuses[domain]) and any(self._works(sheet, sub_group, other) for other in rivals)
                     if self._place_in(statement, sheet, sub_group, domain):
                         return float(score + tied * bonuses[domain])
         return None
 
     def _works(self, sheet: Worksheet, sub_group: SubGroup, domain: int) -> bool:
+        self._session.spend(sheet.job)
         with Statement(self._session, sheet.job) as trial:
             return self._place_in(trial, sheet.copy(), sub_group, domain)
 
@@ -206,4 +214,5 @@ class HyperNodeAllocator(Allocator):
                     if (inner := shortfall.closest(sub_group, domain)) != NO_DOMAIN:
                         self._failed.clear()
                         self._works(sheet, sub_group, inner)
+                    break  # The later sub-groups would count the room of this one's trial again.
         session.held(job, shortfall.hold())

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 class Scope(NamedTuple):
-    """The sub-group that is placed, the nodes that it must not use, and a function that receives each chosen node."""
+    """The sub-group that is placed. In a domain, also the nodes outside it, and what receives each chosen node."""
 
     sub_group: SubGroup | None = None
     outside: tuple[Rejection, ...] = ()
@@ -58,6 +58,8 @@ class TaskPlacer:
             message = f"Task {task.pod.name} with role spec {task.role} has already predicated failed, skip"
             session.fit_failed(task, message)
             return True
+        if scope.on_placed is not None:
+            session.spend(job)
         search = NodeSearch(session, task)
         found = self._find_node(search)
         if found is None:

@@ -19,6 +19,7 @@ from scheduler.volcano.explain.search import Search
 from scheduler.volcano.explain.trial import dry_run
 from scheduler.volcano.model.job import NO_GROUP
 from scheduler.volcano.model.task import TaskStatus
+from scheduler.volcano.plugins.registry import PLUGINS
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -126,7 +127,7 @@ class GroupExplainer(GangExplainer):
             members=outcome.members(),
             api_group=self.api_group,
             fit=outcome.fit,
-            facts=self._facts(outcome),
+            facts=(*outcome.warnings(), *self._facts(outcome)),
         )
 
     def _advise(self, view: GroupExplanation, outcome: Outcome, member: Task | None) -> Steps[GroupExplanation]:
@@ -153,7 +154,10 @@ class GroupExplainer(GangExplainer):
         engine = self._runner.engine
         ahead = [(one.pod, one.node) for one in outcome.session.binds.values() if one.job != outcome.job.key]
         with self._competitors.placed(0, changed=False):
-            return misfit_facts(self._state, engine.profile, outcome.misfit(self._state), ahead)
+            facts = misfit_facts(self._state, engine.profile, misfit := outcome.misfit(self._state), ahead)
+        waiting = outcome.waiting.get(misfit.pod.uid)
+        by_volcano = waiting is not None and not waiting.rejected_by.isdisjoint(PLUGINS)
+        return facts or ((f"{misfit.pod.name}: {waiting.fit_error}",) if waiting and by_volcano else ())
 
 
 def _prospect(outcome: Outcome, task: Task) -> tuple[str, str, str]:

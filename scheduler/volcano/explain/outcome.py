@@ -164,6 +164,11 @@ class Outcome:
                 found.setdefault((blocker.plugin, blocker.limit, blocker.queue), blocker)
         return tuple(found.values())
 
+    def warnings(self) -> list[str]:
+        """Return the session's warnings about settings of the group that have no effect."""
+        events = (event for event in self.session.events if event.job == self.job.key and event.type == "Warning")
+        return [event.message[0].upper() + event.message[1:] for event in events]
+
     def cause(self) -> str:
         """Say in one line why members are pending. Return "" if the session did not reject any."""
         errors = [task.fit_error for task in self.waiting.values() if task.fit_error]

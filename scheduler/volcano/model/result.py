@@ -31,12 +31,12 @@ class Hold(msgspec.Struct, frozen=True):
     queue: str = ""
     """The queue whose limit applies, which may be an ancestor of the job's."""
     limit: str = ""
-    """capability, deserved, closed, hierarchy, cluster, quota or topology."""
+    """capability, deserved, closed, hierarchy, cluster, quota, topology or search."""
     needed: Resource | None = None
     allowed: Resource | None = None
     plugin: str = ""
     stage: str = ""
-    """valid, enqueue, overused, allocate, topology, reclaim or error."""
+    """valid, enqueue, overused, allocate, topology, search, preempt, reclaim or error."""
     domain: str = ""
     """The HyperNode that came closest."""
     nodes: frozenset[str] = frozenset()
@@ -156,8 +156,8 @@ class SessionResult(msgspec.Struct, kw_only=True):
     events: list[GroupEvent] = []
     errors: list[str] = []
     """Exceptions that were contained."""
-    discarded: dict[str, int] = {}
-    """For jobs with a network topology, the operations that were discarded, beyond one for each task."""
+    trials: dict[str, int] = {}
+    """By job, the work spent on the choice of domains: node searches, domains examined, and tentative evictions."""
     wake_at: float | None = None
     """When the outcome may change without any event, in seconds since the epoch."""
     seconds: float = 0.0

@@ -118,10 +118,12 @@ class Capacity(QueuePolicy, VictimQueueOrder, JobValid, GangEvictable):
         return victims
 
     def gang_evictable(self, job: Job, candidates: Sequence[Task], *, reclaim: bool) -> Sequence[Task]:
-        """If a queue reclaims, take the tasks that use borrowed resources, in order, without breaking a guarantee."""
+        """Return the borrowed tasks if a queue reclaims, and otherwise all."""
         del job
-        if not reclaim:
-            return candidates
+        return self.borrowed(candidates) if reclaim else candidates
+
+    def borrowed(self, candidates: Sequence[Task]) -> list[Task]:
+        """Take the tasks that use borrowed resources, in the given order, without breaking a guarantee."""
         left: dict[Account, Resource] = {}
         victims = []
         for task in () if self._invalid else candidates:

@@ -68,6 +68,10 @@ class Proportion(QueuePolicy, Overused):
         return self.check_allocatable(queue, task)
 
     def reclaimable(self, reclaimer: Task, candidates: Sequence[Task]) -> list[Task]:  # noqa: ARG002
+        """Take the borrowed tasks."""
+        return self.borrowed(candidates)
+
+    def borrowed(self, candidates: Sequence[Task]) -> list[Task]:
         """Take tasks from each queue while it has more than it deserves of any resource."""
         left: dict[Account, Resource] = {}
         victims = []

@@ -12,6 +12,7 @@ from scheduler.volcano.session.plugin import (
     Accounting,
     Allocatable,
     JobEnqueueable,
+    Lender,
     Preemptive,
     QueueOrder,
     Reclaimable,
@@ -25,7 +26,7 @@ if TYPE_CHECKING:
     from scheduler.volcano.plugins.accounts import Account
 
 
-class QueuePolicy(QueueOrder, JobEnqueueable, Allocatable, Preemptive, Reclaimable, Accounting, abc.ABC):
+class QueuePolicy(QueueOrder, JobEnqueueable, Allocatable, Preemptive, Reclaimable, Lender, Accounting, abc.ABC):
     """Keeps the queues' accounts up to date, admits groups up to their capability, and publishes the figures."""
 
     accounts: dict[str, Account]

@@ -235,6 +235,14 @@ class GangEvictable(Plugin, abc.ABC):
         """Return the candidates that may be evicted for a job."""
 
 
+class Lender(Plugin, abc.ABC):
+    """Knows what queues have borrowed. gangreclaim asks it whatever its tier."""
+
+    @abc.abstractmethod
+    def borrowed(self, candidates: Sequence[Task]) -> Sequence[Task]:
+        """Return the first candidates of each queue that use more than it deserves."""
+
+
 class Topology(Plugin):
     """Confines groups to parts of the network."""
 

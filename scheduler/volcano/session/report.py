@@ -60,7 +60,7 @@ def job_result(session: Session, job: Job) -> JobResult:
     tasks = sorted((task for status in _WAITING for task in job.with_status(status)), key=lambda task: task.pod.name)
     waiting = [_waiting_task(task, notes) for task in tasks]
     reasons = Counter(task.reason for task in waiting if task.status is TaskStatus.PENDING)
-    causes = [*(hold.message for hold in holds if hold.limit == TOPOLOGY), _first_fit_error(waiting)]
+    causes = [*(hold.message for hold in holds if hold.limit in (TOPOLOGY, "search")), _first_fit_error(waiting)]
     summary = _summary(job, reasons, error or "; ".join(filter(None, causes)))
     unready = 0 if job.is_ready() else max(job.min_member - job.ready_count - reasons[_SCHEDULABLE], 0)
     condition: api.PodGroupCondition | None

@@ -6,7 +6,7 @@ import logging
 import time
 from collections import defaultdict
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
 
@@ -34,6 +34,10 @@ if TYPE_CHECKING:
     from scheduler.volcano.session.plugin import Plugin
 
 log = logging.getLogger(__name__)
+
+MAX_TRIALS: Final = 10_000
+TRIALS_PER_TASK: Final = 20
+"""A job's search through domains stops after MAX_TRIALS, and this many more for each of its tasks."""
 
 
 class Attempt(NamedTuple):
@@ -198,6 +202,18 @@ class Session:
         if hold is not None:
             self.notes[job.key].holds[hold.plugin, hold.stage] = hold
         return hold is not None
+
+    def spend(self, job: Job, trials: int = 1) -> None:
+        """Count work on the choice of a job's domains."""
+        self.result.trials[job.key] = self.result.trials.get(job.key, 0) + trials
+
+    def is_exhausted(self, job: Job) -> bool:
+        """Return whether a job's search through domains has to stop, and record that."""
+        limit = MAX_TRIALS + TRIALS_PER_TASK * len(job.tasks)
+        if self.result.trials.get(job.key, 0) < limit:
+            return False
+        message = f"the search stopped after {limit} trials, so there may be room that it did not find"
+        return self.held(job, Hold(message, limit="search", stage="search"))
 
     def check_overused(self, queue: QueueInfo) -> Hold | None:
         """Return why a queue gets no turn, or None."""

@@ -93,10 +93,7 @@ class Statement:
         return self
 
     def __exit__(self, *_: object) -> None:
-        if operations := self._transaction.operations:
-            if self.job.has_topology:
-                discarded, key = self._session.result.discarded, self.job.key
-                discarded[key] = discarded.get(key, -len(self.job.tasks)) + len(operations)
+        if self._transaction.operations:
             self._transaction.discard()
 
     @property

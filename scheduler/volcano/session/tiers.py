@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from itertools import chain
 from typing import TYPE_CHECKING, Generic, TypeVar
 
@@ -123,6 +124,7 @@ class Tiers:
         self._sub_group_ready = Hook(conf, plugins, hooks.SubGroupReady, Switch.SUB_JOB_READY)
         self._sub_group_pipelined = Hook(conf, plugins, hooks.SubGroupReady, Switch.SUB_JOB_PIPELINED)
         self._gang_evictable = Hook(conf, plugins, hooks.GangEvictable)
+        self.lenders = Hook(conf, plugins, hooks.Lender).plugins
         self.network = next((each.network for each in plugins.values() if isinstance(each, hooks.Topology)), None)
         self.accounting = [plugin for plugin in plugins.values() if isinstance(plugin, hooks.Accounting)]
 
@@ -191,6 +193,12 @@ class Tiers:
     def gang_evictable(self, job: Job, candidates: Sequence[Task], *, reclaim: bool) -> Sequence[Task]:
         """Return the candidates that gangpreempt or gangreclaim may evict for a job."""
         return self._gang_evictable.victims(lambda plugin: plugin.gang_evictable(job, candidates, reclaim=reclaim))
+
+    def borrowed(self, candidates: Sequence[Task]) -> Sequence[Task]:
+        """Return the candidates that every queue policy finds to be above their queue's deserved share."""
+        for lender in self.lenders:
+            candidates = call(lender, partial(type(lender).borrowed, candidates=candidates))
+        return candidates
 
     def predicates(self, task: Task, cycle: Cycle) -> list[list[Rejection]]:
         """Return each plugin's rejections."""

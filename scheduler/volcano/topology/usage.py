@@ -41,6 +41,13 @@ class DomainUsage:
             covered &= request.get(name) - self._free_at_start.get(name, 0.0) < TOLERANCE
         return covered
 
+    def could_hold(self, request: Resource) -> Mask:
+        """Return the domains whose allocatable resources cover a request."""
+        covered = np.ones(len(self._tree.names), np.bool_)
+        for name in request.names():
+            covered &= request.get(name) - self._capacity(name) < TOLERANCE
+        return covered
+
     def shortage(self, request: Resource, domain: int) -> Resource:
         """Return the part of a request that a domain's free and releasing resources do not cover now."""
         return request.excess(Resource({name: max(self._free(name).item(domain), 0.0) for name in request.names()}))

@@ -24,7 +24,7 @@ def full_racks():
 
 
 @pytest.mark.parametrize("tiers", [TIERS, "priority gang"])
-@pytest.mark.parametrize(("size", "evicted"), [(1, ["v0"]), (2, ["v0", "w0", "w1"]), (5, [])])
+@pytest.mark.parametrize(("size", "evicted"), [(1, ["v0"]), (3, ["v0", "w0", "w1"]), (5, [])])
 def test_spare_pods_go_first_and_then_whole_groups_in_reverse_order(tiers, size, evicted):
     racks = full_racks()
     racks.group("g", size, *members("g", size), priorityClassName="high")
@@ -116,18 +116,71 @@ def test_gangreclaim_takes_what_a_queue_borrowed_from_the_group_that_loses_least
     assert names(racks.decide(RECLAIM, "gang capacity").evictions) == evicted
 
 
-@pytest.mark.parametrize(
-    ("tiers", "evicted"), [("gang pdb cdp proportion", 1), ("gang | capacity", 1), ("gang capacity", 0)]
-)
-def test_only_some_plugins_of_the_first_tier_protect_victims(tiers, evicted):
-    racks = Racks(a=(2,))
+@pytest.mark.parametrize("tiers", ["gang | proportion", "gang | capacity", "gang"])
+def test_gangreclaim_takes_no_deserved_share_whatever_the_tier(tiers):
+    racks = Racks(a=(1,), b=(1,))
     for name in ("default", "other"):
         racks.queue(name, deserved={"cpu": "1"})
-    cooling = member("v0", on="a0").label(**{COOLDOWN_TIME: "900000h"}).condition("PodScheduled", "True", "")
-    racks.group("v", 1, cooling, queue="other")
-    racks.add(member("x0", on="a0"))
+    racks.group("v", 1, *running("v", "a0"), queue="other")
+    racks.group("g", 1, member("g0").node_selector({"rack": "a"}))
+    assert not racks.decide(RECLAIM, f"{tiers} predicates").evictions
+
+
+@pytest.mark.parametrize("policy", ["proportion", "capacity"])
+def test_gangreclaim_breaks_a_gang_that_has_borrowed_only_a_part(policy):
+    racks = Racks(a=(4,))
+    for name in ("default", "other"):
+        racks.queue(name, deserved={"cpu": "2"})
+    racks.group("v", 4, *running("v", *["a0"] * 4), queue="other")
     racks.group("g", 1, member("g0"))
-    assert len(racks.decide(RECLAIM, tiers).evictions) == evicted
+    assert len(racks.decide(RECLAIM, f"gang | {policy}").evictions) == 4
+
+
+@pytest.mark.parametrize(("size", "evicted"), [(1, ["w0"]), (2, [])])
+def test_gangreclaim_stops_at_the_deserved_share_and_takes_the_pods_that_help(size, evicted):
+    racks = Racks(a=(2,), b=(2,))
+    racks.queue("default", deserved={"cpu": "2"})
+    racks.queue("other", deserved={"cpu": "3"})
+    for name, node in zip("uvwx", ("a0", "a0", "b0", "b0"), strict=True):
+        racks.group(name, 1, *running(name, node), queue="other")
+    racks.group("g", size, *(pod.node_selector({"rack": "b"}) for pod in members("g", size)))
+    assert names(racks.decide(RECLAIM, "gang | predicates capacity").evictions) == evicted
+
+
+def test_pdb_and_cdp_are_not_asked():
+    racks = Racks(a=(1,))
+    scheduled = {"type": "PodScheduled", "status": "True", "lastTransitionTime": "2026-01-01T00:00:00Z"}
+    racks.group("v", 0, member("v0", on="a0").label(**{COOLDOWN_TIME: "900000h"}).set("status.conditions", [scheduled]))
+    racks.group("g", 1, member("g0"), priorityClassName="high")
+    assert not racks.decide("enqueue, preempt", "gang cdp").evictions
+    assert names(racks.decide(PREEMPT, "gang pdb cdp").evictions) == ["v0"]
+
+
+@pytest.mark.parametrize(("capability", "evicted"), [("9", ["t0"]), ("4", ["t0", "w0"])])
+def test_only_the_bundles_that_the_nodes_or_the_queue_need_are_evicted(capability, evicted):
+    racks = Racks(a=(2,), b=(1, 1, 1))
+    racks.queue("default", capability={"cpu": capability})
+    for name, node in zip("tuvw", ("a0", "b0", "b1", "b2"), strict=True):
+        racks.group(name, 1, *running(name, node))
+    racks.group("g", 1, member("g0", "2"), priorityClassName="high")
+    assert sorted(names(racks.decide(PREEMPT, "priority gang capacity").evictions)) == evicted
+
+
+@pytest.mark.parametrize("needs", ["2", "3"])
+def test_no_rack_is_emptied_if_another_is_free_or_none_could_hold_min_resources(needs):
+    racks = Racks(a=(2,), b=(2,))
+    racks.group("v", 1, *running("v", "a0", "a0"))
+    racks.group("g", 1, member("g0"), priorityClassName="high", networkTopology=hard(1), minResources={"cpu": needs})
+    assert not racks.decide("enqueue, gangpreempt").evictions
+
+
+@pytest.mark.parametrize(
+    ("actions", "cause"), [(PREEMPT, "needs room for all 5 pending members"), ("enqueue, preempt", "does not preempt")]
+)
+def test_a_group_that_cannot_evict_is_told_why(actions, cause):
+    racks = full_racks()
+    racks.group("g", 1, *members("g", 5), priorityClassName="high", networkTopology=hard(2))
+    assert cause in racks.decide(actions).jobs["default/g"].holds[-1].message
 
 
 @pytest.mark.parametrize(

@@ -37,3 +37,14 @@ async def test_the_closest_hypernode_is_examined_and_a_higher_tier_is_suggested(
 async def test_incomplete_sub_groups_are_named_as_the_cause():
     view = two_racks(3, minMember=1, subGroupPolicy=parts(4, 1)).explain()
     assert view.sentence.endswith("and 3 found room, but not in enough complete sub-groups")
+
+
+async def test_room_is_not_counted_for_two_sub_groups():
+    rig = two_racks(8, subGroupPolicy=parts(4, 2, hard(1)))
+    rig.put(*(member("g", index).label(part="1") for index in range(4)))
+    assert rig.explain().fit == 2
+
+
+async def test_a_limit_without_effect_is_stated():
+    view = two_racks(3, networkTopology={"highestTierName": "rak"}).explain()
+    assert view.facts == ('The hard network topology has no effect: no HyperNode has the tier name "rak"',)
