@@ -32,7 +32,7 @@ class CostlySearches:
                 prefix = f"{key.partition('/')[0]}/"
                 start = max([now, *(until for other, until in self._until.items() if other.startswith(prefix))])
                 self._until[key] = start + trials * PAUSE_PER_TRIAL
-                causes = [hold.message for hold in result.jobs[key].holds if hold.limit == TOPOLOGY]
+                causes = [hold.message for hold in result.jobs[key].holds if hold.limit in (TOPOLOGY, "search")]
                 self.paused[key] = "; ".join([*causes, f"the search is paused, because it took {trials} trials"])
         for key in self._until.keys() - result.jobs.keys():
             del self._until[key], self.paused[key]

@@ -10,9 +10,16 @@ import pytest
 from scheduler.config.features import FeatureGates
 from scheduler.plugins.registry import IN_TREE
 from scheduler.testing.cases import CaseRunner
+from scheduler.volcano.actions import gang_eviction
+from scheduler.volcano.session.tiers import Tiers
 
-FILES = [Path(__file__).parent / "volcano" / name for name in ("sample.jsonl.gz", "sample-2.jsonl.gz")]
-CASES = [json.loads(line) for file in FILES for line in gzip.decompress(file.read_bytes()).splitlines()]
+
+def read(name: str) -> list[dict[str, Any]]:
+    return list(map(json.loads, gzip.decompress((Path(__file__).parent / "volcano" / name).read_bytes()).splitlines()))
+
+
+CASES = read("sample.jsonl.gz") + read("sample-2.jsonl.gz")
+GANG_EVICTIONS = {case["id"]: case for case in read("gang-eviction.jsonl.gz")}
 RUNNER = CaseRunner(IN_TREE, FeatureGates())
 
 
@@ -28,6 +35,20 @@ def differences(case: dict[str, Any]) -> set[str]:
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case["id"])
 def test_a_session_matches_volcano(case: dict[str, Any]) -> None:
     assert not differences(case)
+
+
+@pytest.mark.parametrize("name", GANG_EVICTIONS)
+def test_gang_eviction_matches_volcano_without_the_two_rules_that_spare_victims(name, monkeypatch) -> None:
+    monkeypatch.setattr(Tiers, "borrowed", lambda _self, candidates: candidates)
+    monkeypatch.setattr(gang_eviction, "nearest_first", lambda bundles, _nodes: bundles)
+    assert not differences(GANG_EVICTIONS[name])
+
+
+@pytest.mark.parametrize(
+    ("name", "same"), [("gangpreempt-2-36", True), ("gangpreempt-1-23", False), ("gangreclaim-1-13", False)]
+)
+def test_those_rules_change_only_some_decisions(name, same) -> None:
+    assert (not differences(GANG_EVICTIONS[name])) == same
 
 
 @pytest.mark.parametrize(

@@ -33,7 +33,7 @@ class Bundle(NamedTuple):
 
 def bundles_of(job: Job, candidates: Iterable[Task]) -> Iterator[Bundle]:
     """Yield the candidates that the job can spare, and then the others. A job below minMember can spare all."""
-    tasks = sorted(candidates, key=lambda task: (task.priority, task.pod.name))
+    tasks = sorted(candidates, key=lambda task: (task.priority, task.pod.uid))
     spare = tasks if job.ready_count < job.min_member else list(_spare(job, tasks))
     taken = set(spare)
     for whole, members in enumerate((spare, [task for task in tasks if task not in taken])):

@@ -21,6 +21,7 @@ from scheduler.volcano.actions.worksheet import Worksheet, placeable_tasks
 from scheduler.volcano.model.job import requests_of
 from scheduler.volcano.model.resource import Resource
 from scheduler.volcano.model.result import Hold
+from scheduler.volcano.model.task import TaskStatus
 from scheduler.volcano.session.statement import Statement
 
 if TYPE_CHECKING:
@@ -106,8 +107,10 @@ class _GangEviction:
             if not self._make_room(trial, batches, domain, bundles, trial=True):
                 return False
             used = {step.placement.node for step in trial.steps()}
+            taken = sum(one.tasks[0].status is TaskStatus.RELEASING for one in bundles)
+        ordered = [*nearest_first(bundles[:taken], used), *bundles[taken:]]
         with Statement(self._session, job) as statement:
-            if found := self._make_room(statement, batches, domain, nearest_first(bundles, used), trial=False):
+            if found := self._make_room(statement, batches, domain, ordered, trial=False):
                 statement.commit()
         return found
 
@@ -136,7 +139,8 @@ class _GangEviction:
         network = self._network
         if network is None or job.sub_groups is None:
             return [within]
-        location = network.location((sub_group or job).tasks.values(), pipelined=True)
+        members = (task for task in (sub_group or job).tasks.values() if not task.best_effort)
+        location = network.location(members, pipelined=True)
         allowed = network.allowed(network.limit(job, sub_group), location, within)
         if sub_group is None and location < 0 and job.min_resources is not None and network.limit(job) is not None:
             allowed = allowed[network.usage.could_hold(job.min_resources)[allowed]]
@@ -147,8 +151,12 @@ class _GangEviction:
         return self._session.nodes.fit().resolvable if self._network is None else self._network.tree.mask(domain)
 
     def _free(self, need: Resource, nodes: Mask) -> Resource:
+        """Return the nodes' idle and releasing resources. As in Volcano, pipelined pods do not reduce them."""
         future_idle, every = self._session.nodes.future_idle, slice(0, len(nodes))
-        return Resource.from_counts({name: future_idle(name, every)[nodes].clip(min=0).sum() for name in need.names()})
+        free = Resource.from_counts({name: future_idle(name, every)[nodes].clip(min=0).sum() for name in need.names()})
+        tasks, rows = self._session.tasks, self._session.nodes.table.rows
+        waiting = self._session.result.pipelined.values()
+        return free + requests_of(tasks[each.pod.uid] for each in waiting if nodes[rows[each.node]])
 
     def _could_fit(self, tasks: Sequence[Task], victims: Sequence[Task], nodes: Mask) -> bool:
         """Return whether the victims would free enough in total, and there are nodes that are large enough."""

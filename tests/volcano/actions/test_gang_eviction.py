@@ -195,7 +195,7 @@ def test_a_group_that_cannot_evict_is_told_why(actions, cause):
 )
 def test_spare_pods_keep_the_minimums_of_the_group_its_roles_and_its_sub_groups(spec, spare):
     racks = Racks(a=(4,))
-    pods = [member(f"v{n}", on="a0", role="ab"[n // 2]).label(part=str(n // 2)) for n in range(4)]
+    pods = [member(f"v{n}", on="a0", role="ab"[n // 2]).uid(f"u{n}").label(part=str(n // 2)) for n in range(4)]
     racks.group("v", 0, *pods, **spec)
     job = racks.cache.jobs["default/v"]
     safe = [task for bundle in bundles_of(job, job.tasks.values()) if not bundle.whole for task in bundle.tasks]
