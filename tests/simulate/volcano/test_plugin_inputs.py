@@ -76,7 +76,10 @@ def test_hyper_nodes_apply_in_files_and_snapshots(run: Inputs) -> None:
     objects = [*racks(), job(task("t", 4), networkTopology=IN_A_RACK)]
     objects[2] = with_meta(objects[2], annotations={"note": "private"})
     assert all(run.nodes(run.file(*objects), "plain"))
-    assert run.findings() == ["not read without a --volcano-conf that lists network-topology-aware"]
+    assert run.findings() == [
+        "not read without a --volcano-conf that lists network-topology-aware",
+        "the hard network topology has no effect: the scheduler's conf does not list the plugin network-topology-aware",
+    ]
     for source in (run.file(*objects), run.snapshot("topology", *objects)):
         assert (run.nodes(source, "topology"), run.findings()) == ([""] * 4, [])
     with (run.directory / "s.tar.zst").open("rb") as stream:
