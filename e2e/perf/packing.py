@@ -3,6 +3,11 @@
     python -m e2e.perf.packing TRACE_FOLDER
     python -m e2e.perf.packing TRACE_FOLDER --workloads cpu250:shared --profiles stranded --seeds 7,8
     python -m e2e.perf.packing TRACE_FOLDER --one-by-one
+    python -m e2e.perf.packing TRACE_FOLDER --workloads default:shared --profiles shares
+
+Profiles: `stranded` is LeastStranded, `most` MostAllocated and `ratio` RequestedToCapacityRatio. The last two cannot
+see shared GPUs, which are DRA claims. `shares` is MostAllocated that can: nodes and pods also declare their thousandths
+of a GPU as an extended resource. With whole GPUs, it is the same as `most`.
 
 The folder is `data/csv` of hkust-adsl/kubernetes-scheduler-simulator. The trace and the protocol are from Qizhen Weng,
 Lingyun Yang, Yinghao Yu, Wei Wang, Xiaochuan Tang, Guodong Yang and Liping Zhang, "Beware of Fragmentation", USENIX
@@ -27,12 +32,14 @@ if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
 
 GPU, DRIVER, MODEL = "nvidia.com/gpu", "gpu.example.com", "nvidia.com/gpu.product"
+SHARES = "example.com/milli-gpu"
 RECOMMENDED = Path(__file__).parents[2] / "docs/examples/gpu-packing/config.yaml"
 WORKLOADS = "default:whole,cpu250:whole,gpuspec33:whole,default:shared,cpu250:shared"
 _EQUAL = [{"name": name, "weight": 1} for name in ("cpu", "memory", GPU)]
 _RISING = {"shape": [{"utilization": 0, "score": 0}, {"utilization": 100, "score": 10}]}
 STRATEGIES = {
     "most": {"type": "MostAllocated", "resources": _EQUAL},
+    "shares": {"type": "MostAllocated", "resources": [*_EQUAL, {"name": SHARES, "weight": 1}]},
     "ratio": {
         "type": "RequestedToCapacityRatio",
         "resources": [*_EQUAL[:2], {"name": GPU, "weight": 5}],
@@ -87,11 +94,18 @@ def draw(rows: Sequence[dict[str, str]], gpus: int, seed: int, *, shared: bool) 
     return chosen
 
 
-def cluster(nodes: Sequence[dict[str, str]], pods: Sequence[Pod], *, shared: bool) -> Iterator[dict[str, Any]]:
-    """Yield the nodes. With `shared`, their GPUs are DRA devices, and each kind of request has a claim template."""
+def cluster(
+    nodes: Sequence[dict[str, str]], pods: Sequence[Pod], *, shared: bool, visible: bool = False
+) -> Iterator[dict[str, Any]]:
+    """Yield the nodes. With `shared`, their GPUs are DRA devices, and each kind of request has a claim template.
+
+    `visible` also offers shared GPUs as SHARES. That total rejects no pod that the devices could hold.
+    """
     for node in nodes:
         name, count = node["sn"], int(node["gpu"])
         amounts = _amounts(int(node["cpu_milli"]), int(node["memory_mib"]), 0 if shared else count) | {"pods": "110"}
+        if shared and visible:
+            amounts[SHARES] = str(1000 * count)
         metadata = {"name": name, "labels": {MODEL: node["model"]}}
         yield {"apiVersion": "v1", "kind": "Node", "metadata": metadata, "status": {"allocatable": amounts}}
         if shared:
@@ -107,9 +121,11 @@ def cluster(nodes: Sequence[dict[str, str]], pods: Sequence[Pod], *, shared: boo
             yield _dra("ResourceClaimTemplate", f"gpu-{count}-{share}", {"spec": claim})
 
 
-def manifest(index: int, pod: Pod, *, shared: bool) -> dict[str, Any]:
-    """Return the manifest of a pod."""
+def manifest(index: int, pod: Pod, *, shared: bool, visible: bool = False) -> dict[str, Any]:
+    """Return the manifest of a pod. `visible` also requests its shared GPUs as SHARES."""
     amounts = _amounts(pod.cpu, pod.memory, 0 if shared else pod.gpus)
+    if shared and visible and pod.gpus:
+        amounts[SHARES] = str(pod.gpus * pod.share)
     container = {"name": "main", "image": "job", "resources": {"requests": amounts, "limits": amounts}}
     spec: dict[str, Any] = {"schedulerName": "berth", "containers": [container]}
     if shared and pod.gpus:
@@ -146,10 +162,11 @@ def berth(folder: Path, *arguments: object) -> tuple[str, float]:
 
 def measure(nodes: Sequence[dict[str, str]], pods: Sequence[Pod], profile: str, seed: int, *, shared: bool) -> Figures:
     """Schedule the pods in their order."""
-    manifests = (manifest(index, pod, shared=shared) for index, pod in enumerate(pods))
+    visible = profile == "shares"
+    manifests = (manifest(index, pod, shared=shared, visible=visible) for index, pod in enumerate(pods))
     with tempfile.TemporaryDirectory() as directory:
         folder = Path(directory)
-        path = write(folder / "input.json", [*cluster(nodes, pods, shared=shared), *manifests])
+        path = write(folder / "input.json", [*cluster(nodes, pods, shared=shared, visible=visible), *manifests])
         text, seconds = berth(folder, "-f", path, "--config", config(profile, folder), "--seed", seed)
     lines = [line.split() for line in text.splitlines() if line.startswith("default/p")]
     if errors := [line for line in lines if line[2] == "Error"]:
@@ -165,12 +182,13 @@ def measure(nodes: Sequence[dict[str, str]], pods: Sequence[Pod], profile: str, 
 
 def replay(nodes: Sequence[dict[str, str]], pods: Sequence[Pod], profile: str, seed: int, *, shared: bool) -> Figures:
     """Let one pod arrive each second, so that no profile knows the later ones."""
-    manifests = [manifest(index, pod, shared=shared) for index, pod in enumerate(pods)]
+    visible = profile == "shares"
+    manifests = [manifest(index, pod, shared=shared, visible=visible) for index, pod in enumerate(pods)]
     for index, each in enumerate(manifests):
         each["metadata"]["annotations"] = {"berth.dev/arrival": f"{index}s"}
     with tempfile.TemporaryDirectory() as directory:
         folder = Path(directory)
-        inputs = ["-f", write(folder / "cluster.json", list(cluster(nodes, pods, shared=shared)))]
+        inputs = ["-f", write(folder / "cluster.json", list(cluster(nodes, pods, shared=shared, visible=visible)))]
         inputs += ["--replay", write(folder / "pods.json", manifests), "--config", config(profile, folder)]
         text, seconds = berth(folder, *inputs, "--seed", seed, "-o", "compact-json")
     (result,) = json.loads(text)["replays"]
@@ -180,7 +198,8 @@ def replay(nodes: Sequence[dict[str, str]], pods: Sequence[Pod], profile: str, s
         return 100 - 100 * waiting["neverStarted"] / waiting["pods"] if waiting else 0
 
     allocated = 100 * result["measures"]["allocated"][f"devices of {DRIVER}" if shared else GPU]["peak"]
-    eight = percent("claim gpu-8-1000" if shared else f"8 {GPU}")
+    claim = f"8000 {SHARES}, claim gpu-8-1000" if visible else "claim gpu-8-1000"
+    eight = percent(claim if shared else f"8 {GPU}")
     return Figures(allocated, eight, percent("no devices"), 1000 * seconds / len(pods))
 
 
@@ -196,7 +215,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.formatter_class = argparse.RawDescriptionHelpFormatter
     parser.add_argument("trace", type=Path, help="the folder with the openb_*.csv files")
     parser.add_argument("--workloads", default=WORKLOADS, help="(default %(default)s)")
-    parser.add_argument("--profiles", default="most,ratio,stranded", help="(default %(default)s)")
+    parser.add_argument("--profiles", default="most,ratio,shares,stranded", help="(default %(default)s)")
     parser.add_argument("--seeds", default="0,1,2,3,4", help="(default %(default)s)")
     parser.add_argument("--one-by-one", action="store_true", help="replay arrivals; by default all pods are pending")
     options = parser.parse_args(arguments)
