@@ -21,7 +21,7 @@ examples:
   berth config --volcano-conf scheduler.conf      validate a Volcano conf and print the parts that take effect
   berth config features                           all feature gates: value, stage, default
 
-documentation: docs/configuration.md
+documentation, in Berth's source repository: docs/configuration.md
 """
 
 

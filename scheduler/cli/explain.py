@@ -54,7 +54,10 @@ def add_parser(subparsers: SubParsers) -> None:
         subparsers,
         "explain",
         help="explain a pod's placement, or why it is pending and what would help",
-        description="Ask the running scheduler what it decided, and why.",
+        description=(
+            "Explain why a pod is on its node, or why a pod or gang is pending and what would help.\n"
+            "Only explain node, --recorded and --attempt need a running Berth."
+        ),
         epilog=_EPILOG + "\n" + remote.PERMISSIONS,
     )
     kind = parser.add_argument("kind", metavar="TYPE[/NAME]", help=f"what to explain: {_TYPES}")

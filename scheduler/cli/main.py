@@ -50,7 +50,8 @@ examples:
   berth config --config berth.yaml           validate a configuration and print it with defaults
   berth help run                             list all flags of a command
 
-documentation: docs/operations.md (endpoints, signals, logs), docs/configuration.md, docs/architecture.md
+The manual is not installed with this command. In Berth's source repository, start at docs/README.md, or see
+docs/operations.md (endpoints, signals, logs), docs/configuration.md and docs/architecture.md.
 """
 
 
@@ -68,7 +69,7 @@ def build_parser(program: str = "berth", commands: Sequence[str] = COMMANDS) -> 
     """Return a parser for these commands. It stores the chosen command's module name in `command`."""
     parser = argparse.ArgumentParser(
         prog=program,
-        description="A Kubernetes scheduler: kube-scheduler's decisions, every node scored, every decision explained.",
+        description="A Kubernetes scheduler: kube-scheduler's filters and scores, with every decision explained.",
         epilog=_EPILOG,
         formatter_class=argparse.RawDescriptionHelpFormatter,
         allow_abbrev=False,

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 PERMISSIONS = """\
 RBAC permissions: those of your kubeconfig. The command finds Berth's pod by its Lease and connects by port forwarding,
-with your token or client certificate. The chart creates the roles: see docs/explain.md.
+with your token or client certificate. The chart creates the roles: see docs/explain.md in Berth's source repository.
 """
 
 

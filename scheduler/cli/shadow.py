@@ -38,7 +38,7 @@ examples:
 
 Exit codes: 0 done (also by Ctrl-C), 1 failed, no decision seen or below --fail-below, 2 bad input.
 
-documentation: docs/shadow.md
+documentation, in Berth's source repository: docs/shadow.md
 """
 
 _MAX_DIFFERENCES: Final = 10
