@@ -399,7 +399,7 @@ rules:
     resources: [nodes, namespaces, pods, services, replicationcontrollers, persistentvolumeclaims, persistentvolumes]
     verbs: [get, list, watch]
   - apiGroups: [apps]
-    resources: [replicasets, statefulsets]
+    resources: [daemonsets, replicasets, statefulsets]
     verbs: [get, list, watch]
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
@@ -445,6 +445,10 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [delete]
+  # The taint that reserves a node.
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [patch]
   # Who may read metrics and debugging endpoints. These creations store nothing.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]

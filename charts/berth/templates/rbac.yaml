@@ -11,7 +11,7 @@ rules:
     resources: [nodes, namespaces, pods, services, replicationcontrollers, persistentvolumeclaims, persistentvolumes]
     verbs: [get, list, watch]
   - apiGroups: [apps]
-    resources: [replicasets, statefulsets]
+    resources: [daemonsets, replicasets, statefulsets]
     verbs: [get, list, watch]
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
@@ -70,6 +70,10 @@ rules:
     resources: [pods]
     verbs: [delete]
   {{- end }}
+  # The taint that reserves a node.
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [patch]
   {{- if (default dict .Values.featureGates).GenericWorkload }}
   # Gangs.
   - apiGroups: [scheduling.k8s.io]
@@ -161,9 +165,6 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [patch]
-  - apiGroups: [apps]
-    resources: [daemonsets]
-    verbs: [get]
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [get]
