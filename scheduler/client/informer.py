@@ -143,11 +143,15 @@ class Informer(Generic[T]):
         """Mark an object as listed but undecodable, so that its previous state stays cached."""
         self._mark_reported(key)
 
+    def unseen(self) -> list[Key]:
+        """Return the keys that ``end_replace`` would remove, so that a producer can ``remove`` them in time slices."""
+        return list(self._unseen or ())
+
     def end_replace(self) -> None:
         """Finish a full list: remove the objects that it did not contain, and notify the handlers."""
-        unseen, self._unseen = self._unseen or set(), None
-        for key in unseen:
+        for key in self.unseen():
             self.remove(key)
+        self._unseen = None
         if self.error or not self._synced:
             self._synced, self.error = True, ""
             self.on_status("")

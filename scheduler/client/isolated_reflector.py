@@ -51,22 +51,21 @@ class IsolatedReflector(Reflector[T]):
             self._silent = True
             self._unavailable(f"the list request has returned nothing for {_PATIENCE:g} s")
 
-    def _end_list(self, version: str) -> None:
+    async def _end_list(self, version: str) -> None:
         self._silent = False
-        super()._end_list(version)
+        await super()._end_list(version)
 
     def _delay_before_plain_list(self, error: Exception) -> float:  # noqa: ARG002
         """Return 0. The Retry-After of a watch cache that cannot start is up to 30 s, and a plain list bypasses it."""
         return 0.0
 
-    def _handle_api_error(self, error: ApiError) -> float:
+    async def _handle_api_error(self, error: ApiError) -> float:
         fix = _FIXES.get(error.status)
         if fix is None and (error.is_expired or (self._version and self.staleness < self._settings.stale_after)):
-            return super()._handle_api_error(error)
+            return await super()._handle_api_error(error)
         self._unavailable(f"{error}; {fix}" if fix else str(error))
         if error.is_not_found:
-            for key in list(self._informer.keys()):
-                self._informer.remove(key)
+            await self._remove(list(self._informer.keys()))
         return max(min(self._backoff.next(), _RETRY_CAP), error.retry_after or 0.0)
 
     def _failed(self, error: Exception, backoff: Backoff) -> float:

@@ -24,13 +24,13 @@ from scheduler.client.wire import GarbageError, ObjectReader, Unreadable
 from scheduler.config.timeouts import RECONCILE_PERIOD
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterable
     from typing import TypeAlias
 
     import msgspec
 
     from scheduler.client.informer import Informer
-    from scheduler.client.kinds import Resource
+    from scheduler.client.kinds import Key, Resource
     from scheduler.client.transport.lines import LineStream
     from scheduler.client.transport.session import Session
     from scheduler.client.wire import Change
@@ -188,7 +188,7 @@ class Reflector(Generic[T]):
                 return 0.0
             received = await self._watch()
         except (ApiError, TransportError, StreamError, GarbageError) as exc:
-            return self._recover(exc, lasted=time.monotonic() - started)
+            return await self._recover(exc, lasted=time.monotonic() - started)
         if time.monotonic() - started >= _SHORT:
             self._mark_healthy()
             self._empty, self._probe_next = 0, False
@@ -211,7 +211,7 @@ class Reflector(Generic[T]):
         self._reconnect_backoff.reset()
         self._healthy_at = time.monotonic()
 
-    def _recover(self, error: Exception, *, lasted: float) -> float:
+    async def _recover(self, error: Exception, *, lasted: float) -> float:
         """Prepare the next attempt after one that failed, and return the delay before it."""
         if isinstance(error, ConnectError):
             return self._failed(error, self._reconnect_backoff)
@@ -220,7 +220,7 @@ class Reflector(Generic[T]):
             log.debug("streamed list of %s failed, using a plain list: %s", self._resource.plural, error)
             return self._delay_before_plain_list(error)
         if isinstance(error, ApiError):
-            return self._handle_api_error(error)
+            return await self._handle_api_error(error)
         if not self._version:
             return self._failed(error, self._backoff)
         if lasted < _SHORT:
@@ -240,7 +240,7 @@ class Reflector(Generic[T]):
         log.info("watch of %s broke, next attempt in %.1f s: %s", self._resource.plural, delay, self._last_error)
         return delay
 
-    def _handle_api_error(self, error: ApiError) -> float:
+    async def _handle_api_error(self, error: ApiError) -> float:
         self._last_error = str(error)
         if error.is_expired:
             log.info("watch of %s: version %s is too old, relisting", self._resource.plural, self._version)
@@ -249,7 +249,7 @@ class Reflector(Generic[T]):
             return 0.0 if self._expiries == 1 else self._backoff.next()
         if error.is_not_found and self._optional:
             self._begin_list()
-            self._end_list("")
+            await self._end_list("")
             self._absent = True
             return self._settings.backoff_cap * (1.0 + self._rng.random())
         # A load balancer without a backend responds with 5xx, where a direct connection would be refused.
@@ -262,13 +262,23 @@ class Reflector(Generic[T]):
         self.lists_started += 1
         self._informer.begin_replace()
 
-    def _end_list(self, version: str) -> None:
+    async def _end_list(self, version: str) -> None:
+        await self._remove(self._informer.unseen())
         self._informer.end_replace()
         self._version, self._last_error, self._absent = version, "", False
         self._healthy_at = time.monotonic()
         self._streamed_list = True
         if not self._relist_requested:  # otherwise this list may be older than the request
             self._listed.set()
+
+    async def _remove(self, keys: Iterable[Key]) -> None:
+        """Remove objects in time slices. Each removal can run the queueing hints of every pending pod."""
+        clock = asyncio.get_running_loop().time
+        for key in keys:
+            self._received += 1
+            self._informer.remove(key)
+            if clock() >= self._slice_end:
+                await self._yield_to_loop()
 
     async def _list_pages(self) -> None:
         """Apply a paginated list, or an unpaginated one if the continue token expires."""
@@ -289,7 +299,7 @@ class Reflector(Generic[T]):
                     await self._yield_to_loop()
         if not page.resource_version:
             raise StreamError(f"the list of {self._resource.plural} has no resource version")
-        self._end_list(page.resource_version)
+        await self._end_list(page.resource_version)
         self._probe_next = False
 
     async def _watch(self) -> bool:
@@ -325,7 +335,7 @@ class Reflector(Generic[T]):
                 self._apply(change.kind, change.object, change.raw)
                 if listing and change.initial_end:
                     listing = False
-                    self._end_list(change.resource_version)
+                    await self._end_list(change.resource_version)
                     # The server would end this stream too late. Jitter spreads the handshakes of all resources.
                     self._interrupt(after=self._rng.uniform(self._settings.shortest, self._settings.longest))
                 elif not listing:
