@@ -7,7 +7,7 @@ import time
 import types
 from collections import deque
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeVar, TypeVarTuple, cast
+from typing import TYPE_CHECKING, Any, Final, TypeVar, TypeVarTuple, cast
 
 from scheduler.concurrency.suspension import checkpoint, run_suspendable
 
@@ -17,18 +17,23 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 Args = TypeVarTuple("Args")
 
+_BACKLOG_PERIOD: Final = 1.0
+"""Seconds between two checks whether a backlog of changes is shrinking."""
+
 
 class StateLock:
     """A lock that an attempt holds from its first suspension until it ends.
 
-    Everything else that changes the state goes through `call` or `between_attempts`. An attempt that never suspends
-    never takes the lock, because nothing else can run during it.
+    Everything else that changes the state goes through `call`, `apply` or `between_attempts`. An attempt that never
+    suspends never takes the lock, because nothing else can run during it.
     """
 
     def __init__(self) -> None:
         self.held = False
         self.waiters = 0
         """The number of tasks that wait in `between_attempts`."""
+        self.slices_changes = False
+        """Whether `apply` may take the lock. Every attempt must then run in `run_exclusive`."""
         self._since = 0.0
         self._deferred: deque[tuple[Callable[..., object], tuple[Any, ...]]] = deque()
         self._released = asyncio.Event()
@@ -51,12 +56,20 @@ class StateLock:
         self._since = time.monotonic()
 
     def release(self) -> bool:
-        """Apply the deferred changes in order and free the lock. Return whether there were any changes."""
+        """Apply the deferred changes in order and free the lock. Return whether there were any changes.
+
+        A backlog that shrinks renews the lock. One that keeps growing does not, since no attempt would ever follow.
+        """
         changed = bool(self._deferred)
+        backlog, counted_at = len(self._deferred), time.monotonic()
         while self._deferred:
             change, args = self._deferred.popleft()
             change(*args)
             checkpoint()
+            if (now := time.monotonic()) - counted_at >= _BACKLOG_PERIOD:
+                if len(self._deferred) < backlog:
+                    self.renew()
+                backlog, counted_at = len(self._deferred), now
         self.held = False
         self._released.set()
         return changed
@@ -67,6 +80,23 @@ class StateLock:
             self._deferred.append((change, args))
         else:
             change(*args)
+
+    async def apply(self, change: Callable[[*Args], object], *args: *Args) -> None:
+        """Like `call`, for a change that many tasks may make at once, such as the rollback of a gang's members.
+
+        With `slices_changes`, these changes and those that they pass to `call` form a backlog. The event loop runs
+        between them, but no attempt does. Cancellation loses none of them.
+        """
+        if self.held or not self.slices_changes:
+            self.call(change, *args)
+            return
+        self.hold()
+        self.call(change, *args)
+        try:
+            await self.run_exclusive(lambda: None)
+        finally:
+            if self.held and not self._turn.locked():  # cancelled before its turn, and no holder is left to release
+                self.release()
 
     def deferring(self, handler: Callable[[*Args], object]) -> Callable[..., None]:
         """Return a handler that passes each invocation of `handler` through `call`."""
@@ -88,6 +118,8 @@ class StateLock:
                 self.renew()
 
         def run() -> T:
+            if self.held:  # by `apply`
+                self.release()
             result = function()
             if self.held:
                 self.release()  # Here, a long backlog can yield.
@@ -97,8 +129,16 @@ class StateLock:
             try:
                 return await run_suspendable(run, hold)
             finally:
-                if self.held:
-                    self.release()
+                await self._release_in_slices()
+
+    async def _release_in_slices(self) -> None:
+        """Release a lock that is still held, as after a failure or cancellation. If this fails too, finish at once."""
+        try:
+            while self.held:
+                await run_suspendable(self.release, self.hold)
+        finally:
+            if self.held:
+                self.release()
 
     async def between_attempts(self, work: Awaitable[T]) -> T:
         """Await `work`, running each of its steps only while the lock is free. Cancellation is delivered at once."""

@@ -8,6 +8,7 @@ simulation, `wait_for` blocks and `checkpoint` does nothing, so the same code wo
 from __future__ import annotations
 
 import asyncio
+import math
 import threading
 import time
 from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
@@ -15,7 +16,7 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
 from greenlet import getcurrent, greenlet
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterable, Iterator
     from concurrent.futures import Future
 
 T = TypeVar("T")
@@ -68,10 +69,18 @@ def checkpoint() -> None:
         current.suspend(None)
 
 
+def with_checkpoints(items: Iterable[T]) -> Iterator[T]:
+    """Iterate with a checkpoint between the items. A single item is therefore never interrupted."""
+    for index, item in enumerate(items):
+        if index:
+            checkpoint()
+        yield item
+
+
 async def run_suspendable(function: Callable[[], T], on_suspend: Callable[[], None]) -> T:
     """Call `function`, yield to the event loop, and return the result. `on_suspend` is called before each suspension.
 
-    Cancellation is raised inside `function`, at the point where it is suspended.
+    Cancellation is raised inside `function`, at the point where it is suspended. Checkpoints then do nothing.
     """
     child: _Suspendable = vars(_idle).pop("greenlet", None) or _Suspendable()
     child.parent, child.function = getcurrent(), function
@@ -83,6 +92,7 @@ async def run_suspendable(function: Callable[[], T], on_suspend: Callable[[], No
         try:
             await (yield_after(time.perf_counter() - child.resumed_at) if value is None else _finished(value))
         except asyncio.CancelledError as exc:
+            child.resumed_at = math.inf  # nothing would resume it
             child.throw(exc)
             raise
         child.resumed_at = time.perf_counter()

@@ -7,7 +7,8 @@ from concurrent.futures import Future
 import pytest
 from greenlet import getcurrent
 
-from scheduler.concurrency.suspension import checkpoint, run_suspendable, wait_for, yield_after
+from scheduler.concurrency.suspension import checkpoint, run_suspendable, wait_for, with_checkpoints, yield_after
+from tests.concurrency.turns import yield_at_every_checkpoint
 
 
 async def test_a_function_that_never_waits_is_never_suspended():
@@ -83,3 +84,26 @@ async def test_an_idle_greenlet_is_reused_and_a_suspended_one_is_not():
     assert await run_suspendable(getcurrent, pytest.fail) is not first
     future.set_result(None)
     assert await waiting is first
+
+
+async def test_an_iteration_yields_only_between_its_items(monkeypatch):
+    yield_at_every_checkpoint(monkeypatch)
+    seen = []
+    await run_suspendable(lambda: [seen.append(item) for item in with_checkpoints("ab")], lambda: seen.append("yield"))
+    assert seen == ["a", "yield", "b"]
+
+
+async def test_a_checkpoint_does_not_interrupt_the_cleanup_after_a_cancellation(monkeypatch):
+    yield_at_every_checkpoint(monkeypatch)
+    cleaned = []
+
+    def function():
+        try:
+            wait_for(Future())
+        finally:
+            cleaned.extend(with_checkpoints("abc"))
+
+    task = asyncio.create_task(run_suspendable(function, lambda: task.cancel()))
+    with pytest.raises(asyncio.CancelledError):
+        await task
+    assert cleaned == list("abc")
