@@ -31,6 +31,8 @@ class EventQueue:
         self._max_held = most
         self._ready = ready
         self._waiting: OrderedDict[str, OrderedDict[str, tuple[Event, bool]]] = OrderedDict()
+        self._longer_than: list[dict[str, None]] = []
+        """At each index, the namespaces with more events than that. The last entry has the longest backlogs."""
         self._size = 0
         self._held = False
         self._due = 0
@@ -46,6 +48,9 @@ class EventQueue:
         if older is not None:
             events[event.name] = event, older[1]
             return False
+        if len(events) == len(self._longer_than):
+            self._longer_than.append({})
+        self._longer_than[len(events)][event.namespace] = None
         events[event.name] = event, patch
         self._size += 1
         if not self._held:
@@ -65,24 +70,17 @@ class EventQueue:
             return None
         if self._held:
             self._due -= 1
-        events = self._waiting[namespace]
-        self._size -= 1
-        if len(events) == 1:
-            del self._waiting[namespace]
-        else:
-            self._waiting.move_to_end(namespace)
-        return events.popitem(last=False)[1]
+        self._waiting.move_to_end(namespace)
+        return self._pop(namespace, newest=False)
 
     def displace(self, namespace: str) -> bool:
         """Drop the newest event of the longest backlog, to make room for one of `namespace`.
 
         Returns False, and drops nothing, unless that backlog stays the longer one.
         """
-        longest = max(self._waiting.values(), key=len, default=None)
-        if longest is None or len(longest) <= len(self._waiting.get(namespace, ())) + 1:
+        if len(self._longer_than) <= len(self._waiting.get(namespace, ())) + 1:
             return False
-        longest.popitem()
-        self._size -= 1
+        self._pop(next(iter(self._longer_than[-1])), newest=True)
         self._due = min(self._due, self._size)
         return True
 
@@ -107,6 +105,17 @@ class EventQueue:
         self._held, self._due = False, 0
         if self._waiting:
             self._ready(self._size)
+
+    def _pop(self, namespace: str, *, newest: bool) -> tuple[Event, bool]:
+        events = self._waiting[namespace]
+        _, found = events.popitem(last=newest)
+        self._size -= 1
+        del self._longer_than[len(events)][namespace]
+        if not self._longer_than[-1]:
+            self._longer_than.pop()
+        if not events:
+            del self._waiting[namespace]
+        return found
 
     def _release_queued(self) -> None:
         """Release the queued events, and keep delaying new ones."""

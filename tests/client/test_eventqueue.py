@@ -3,8 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+from collections import Counter, OrderedDict
 
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+from msgspec.structs import replace
 
 from scheduler.client.eventqueue import EventQueue
 from tests.client.test_eventwriter import event
@@ -118,3 +122,43 @@ async def test_namespaces_take_turns_and_one_that_is_not_admitted_is_skipped():
     assert [queue.take()[0].name for _ in range(3)] == ["a1", "b1", "c1"]
     assert queue.take(lambda namespace: namespace != "a")[0].name == "b2"
     assert queue.take(lambda namespace: namespace != "a") is None
+
+
+def put(queue: EventQueue, namespace: str, number: int) -> None:
+    queue.put(replace(event(f"e{number}"), namespace=namespace), patch=False)
+
+
+@given(st.lists(st.tuples(st.sampled_from(["put", "put", "take", "displace"]), st.sampled_from("abc")), max_size=60))
+def test_only_a_longest_backlog_is_displaced(steps):
+    queue = EventQueue(patience=0, most=100, ready=lambda _events: None)
+
+    def lengths() -> Counter[str]:
+        return Counter({namespace: len(events) for namespace, events in queue._waiting.items()})
+
+    for number, (step, namespace) in enumerate(steps):
+        before = lengths()
+        longest = max(before.values(), default=0)
+        if step == "put":
+            put(queue, namespace, number)
+        elif step == "take":
+            assert (queue.take(namespace.__eq__) is not None) == (namespace in before)
+        else:
+            possible = longest > before[namespace] + 1
+            assert queue.displace(namespace) == possible
+            assert [before[loser] for loser in (before - lengths()).elements()] == [longest] * possible
+
+
+def test_displacing_does_not_visit_every_namespace():
+    visited = set()
+
+    class Backlog(OrderedDict):
+        def __len__(self) -> int:
+            visited.add(id(self))
+            return super().__len__()
+
+    queue = EventQueue(patience=0, most=100, ready=lambda _events: None)
+    for number, namespace in enumerate("abcdefzzz"):
+        put(queue, namespace, number)
+    queue._waiting.update({namespace: Backlog(events) for namespace, events in queue._waiting.items()})
+    assert queue.displace("a")
+    assert len(visited) == 2
