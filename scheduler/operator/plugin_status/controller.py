@@ -57,8 +57,9 @@ class StatusOperator:
 
     async def keep_quotas(self) -> None:
         """Keep the status of ElasticQuotas."""
-        self._quotas = QuotaStatus(self._handle)
+        self._quotas = QuotaStatus(self._handle, count_later=True)
         try:
+            await self._quotas.count_cached()
             await self._keep(self._quotas)
         finally:
             self._quotas = None

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 from scheduler.api.amount import Quantity, QuantityError
 from scheduler.api.kinds import Kind
 from scheduler.api.quantity import parse
+from scheduler.concurrency.suspension import run_suspendable, with_checkpoints
 from scheduler.operator.plugin_status.keeper import Key, Notice, StatusKeeper
 
 if TYPE_CHECKING:
@@ -40,21 +41,29 @@ def pod_requests(spec: PodSpec) -> Amounts:
 
 
 class QuotaStatus(StatusKeeper[Amounts | None]):
-    """Sums the requests of the running pods of each namespace, starting from those in the cluster state."""
+    """Sums the requests of the running pods of each namespace, starting from those in the cluster state.
 
-    def __init__(self, handle: Handle) -> None:
+    With `count_later`, those are counted by `count_cached`, which must end before the first quota is passed in.
+    """
+
+    def __init__(self, handle: Handle, *, count_later: bool = False) -> None:
         super().__init__(handle, ELASTIC_QUOTAS)
         self._pods: dict[str, _Requests] = {}
         self._counts: dict[str, Counter[_Requests]] = {}
         """By namespace, how many pods have each set of requests."""
-        for pod in handle.state.pods:
-            if pod.phase == "Running":
-                self._count(pod.namespace, pod.uid, pod.shape.pod.spec)
+        self._uncounted = {pod.uid: pod for pod in handle.state.pods if pod.phase == "Running"}
+        if not count_later:
+            self._count_cached()
+
+    async def count_cached(self) -> None:
+        """Count the pods that were running at the start, in time slices. `on_pod` may be called meanwhile."""
+        await run_suspendable(self._count_cached, lambda: None)
 
     def on_pod(self, old: Pod | None, new: Pod | None) -> None:
         """Handle an event of the scheduler's pod informer."""
         if (pod := new or old) is None:
             return
+        self._uncounted.pop(pod.metadata.uid, None)
         spec = new.spec if new is not None and new.status.phase == "Running" else None
         if self._count(pod.metadata.namespace, pod.metadata.uid, spec):
             self._check_namespace(pod.metadata.namespace)
@@ -90,6 +99,12 @@ class QuotaStatus(StatusKeeper[Amounts | None]):
         return {"used": patch}, Notice(
             "Synced", f"Elastic Quota {meta['namespace']}/{meta['name']} synced successfully"
         )
+
+    def _count_cached(self) -> None:
+        for uid in with_checkpoints(list(self._uncounted)):
+            if (pod := self._uncounted.get(uid)) is not None:
+                self._count(pod.namespace, uid, pod.shape.pod.spec)
+        self._uncounted.clear()
 
     def _count(self, namespace: str, uid: str, spec: PodSpec | None) -> bool:
         """Set or, with None, remove a pod's requests. Return whether they changed."""

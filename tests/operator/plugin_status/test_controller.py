@@ -7,7 +7,9 @@ import pytest
 from scheduler.client.kinds import resource_for_kind
 from scheduler.client.supervise import stop_task
 from scheduler.operator.plugin_status import controller
-from scheduler.operator.plugin_status.quotas import ELASTIC_QUOTAS
+from scheduler.operator.plugin_status.quotas import ELASTIC_QUOTAS, QuotaStatus
+from tests.concurrency.turns import Turns, yield_at_every_checkpoint
+from tests.contrib.coscheduling.rig import pod, stored
 
 KEPT = {"used": {"cpu": "0"}}
 
@@ -39,3 +41,23 @@ async def test_statuses_are_kept_only_while_the_kind_is_synced_and_the_operator_
     assert await status_of(bench, "b", create=False) == KEPT
     await stop_task(task)
     assert await status_of(bench, "a") == {}
+
+
+async def test_cached_pods_are_counted_in_time_slices_while_they_change(bench, operator, monkeypatch):
+    yield_at_every_checkpoint(monkeypatch)
+    state, turns = bench.handle.state, Turns().watch(monkeypatch, QuotaStatus, "_count")
+    for number in range(10):
+        state.set_pod(state.info(stored(pod(f"p{number}", phase="Running", nodeName="n"))))
+    bench.put("q", {"min": {"cpu": "1"}})
+    state.objects.set(ELASTIC_QUOTAS.key, bench.cluster.get(bench.resource, "default", "q"))
+    task = asyncio.create_task(operator.keep_quotas())
+    await asyncio.sleep(0)
+    assert turns.total == 1
+    for name in ("p0", "p9"):  # one is counted already, and the other is not
+        operator.on_pod(stored(pod(name)), None)
+    operator.on_pod(None, stored(pod("p8", cpu=100, phase="Running")))
+    for _ in range(20):
+        await asyncio.sleep(0)
+    await bench.status("q")
+    await stop_task(task)
+    assert bench.patches == [{"used": {"cpu": "107"}}]
