@@ -25,9 +25,10 @@ def share_nodes(scheduler: Scheduler, handlers: EventHandlers, pods: Informer[Po
 
 
 def isolate_tenants(scheduler: Scheduler) -> None:
-    """Enable the throttle. Simulations and shadows leave it off, because wall-clock times would change results."""
+    """Enable the throttle and time slices. Simulations and shadows do not: wall-clock times would change results."""
     metrics, queue = scheduler.metrics, scheduler.queue
     share_time()
+    scheduler.lock.slices_changes = True
     queue.throttle.enabled = True
     queue.throttle.on_charge = metrics.expensive_seconds.labels().inc
     metrics.throttled_pods.read(lambda: {(): len(queue.throttled())})

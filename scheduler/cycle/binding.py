@@ -231,7 +231,7 @@ class BindingCycle:
             log.exception("Binding cycle of pod %s failed", attempt.placed.key)
             failure = None if progress.bound else outcome.error(f"{type(exc).__name__}: {exc}")
         if failure is not None:
-            self._lock.call(lambda: self.undo(attempt, failure, nominated=progress.nominated))
+            await self._lock.apply(lambda: self.undo(attempt, failure, nominated=progress.nominated))
         elif trace is not None:
             trace.end()
 

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
+from scheduler.concurrency.suspension import with_checkpoints
 from scheduler.cycle.group.binding import GangBinding
 
 if TYPE_CHECKING:
@@ -24,13 +26,14 @@ class PodGroupBinding(GangBinding):
 
     def roll_back(self, attempts: Sequence[Attempt], failure: Failure, *, nominated: bool = False) -> None:
         """Undo the reservations of members and requeue them."""
-        for attempt in attempts:
+        for attempt in with_checkpoints(attempts):
             self._cycle.stop_waiting(attempt)
             self._cycle.undo(replace(attempt, on_result=None), failure, nominated=nominated)
 
     def _abandon(self, group: str, attempts: list[Attempt], failure: Failure, progress: Progress) -> None:
         del group
-        self.roll_back(attempts, failure, nominated=progress.nominated)
+        for attempt in attempts:
+            self._scheduler.lock.call(partial(self.roll_back, [attempt], failure, nominated=progress.nominated))
 
     def _on_result(self, group: str, attempt: Attempt, failure: Failure | None) -> None:
         del group

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
+from scheduler.concurrency.suspension import with_checkpoints
 from scheduler.cycle import outcome
 from scheduler.cycle.binding import BIND_NOW
 from scheduler.cycle.binding_progress import Progress
@@ -60,7 +61,7 @@ class GangBinding(abc.ABC):
 
     def release(self, attempts: Sequence[Attempt]) -> None:
         """Undo the reservations of pods that will not be bound, and offer their resources to the queue."""
-        for attempt in reversed(attempts):
+        for attempt in with_checkpoints(reversed(attempts)):
             self._cycle.stop_waiting(attempt)
             if self._cycle.unreserve(attempt.profile, attempt.cycle, attempt.placed.uid, attempt.node):
                 self._scheduler.queue.move_all(ASSIGNED_POD_DELETE, attempt.placed, None)
@@ -80,10 +81,10 @@ class GangBinding(abc.ABC):
             inherited = None if earlier is None else await asyncio.shield(earlier)
             failure = inherited or await self._prepare(attempts, flights, progress)
         finally:
-            if failure is not None:
-                self._scheduler.lock.call(self._abandon, group, attempts, failure, progress)
             if leads:
                 self._preparing.pop(group).set_result(failure)
+            if failure is not None:
+                await self._scheduler.lock.apply(self._abandon, group, attempts, failure, progress)
         if failure is None:
             await asyncio.gather(*(self._cycle.run(attempt, BIND_NOW) for attempt in attempts))
 
@@ -121,7 +122,7 @@ class GangBinding(abc.ABC):
 
     @abc.abstractmethod
     def _abandon(self, group: str, attempts: list[Attempt], failure: Failure, progress: Progress) -> None:
-        """Roll back members of which none was bound."""
+        """Roll back members of which none was bound. Each is a change of its own, so cancellation loses none."""
 
     @abc.abstractmethod
     def _on_result(self, group: str, attempt: Attempt, failure: Failure | None) -> None:
@@ -136,7 +137,8 @@ class GroupBinding(GangBinding):
         self._retries = retries
 
     def _abandon(self, group: str, attempts: list[Attempt], failure: Failure, progress: Progress) -> None:
-        self.release(attempts)
+        for attempt in reversed(attempts):
+            self._scheduler.lock.call(self.release, [attempt])
         self._retries.back_off(group, failure.message)
         for attempt in attempts:
             self._report(attempt, failure)

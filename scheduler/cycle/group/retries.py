@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
+from scheduler.concurrency.suspension import checkpoint
+
 if TYPE_CHECKING:
     from collections.abc import Callable
 
@@ -70,6 +72,7 @@ class Retries:
             del self._waiting[group]
             for release in backoff.releases:
                 release()
+                checkpoint()
         self._failures = {group: entry for group, entry in self._failures.items() if entry[1] > now}
         self.next_due = min((backoff.until for backoff in self._waiting.values()), default=math.inf)
         return [group for group, backoff in ended.items() if backoff.bind_failed]
