@@ -34,14 +34,14 @@ _UNITS = {"cpu": "cores", "memory": "bytes", "storage": "bytes", "ephemeral-stor
 
 
 def pod_resource_metrics(pods: Sequence[Pod], *, pods_per_chunk: int = 200) -> Iterator[bytes]:
-    """The whole response in pieces small enough to let the event loop run between two of them."""
+    """The whole response in pieces small enough to let the event loop run between two of them. Some are empty."""
     for kind, name, text in _FAMILIES:
         head = header(name, text, "gauge")
         for start in range(0, len(pods), pods_per_chunk):
             lines = "".join(_lines(kind, name, pods[start : start + pods_per_chunk]))
             if lines:
-                yield (head + lines).encode()
-                head = ""
+                lines, head = head + lines, ""
+            yield lines.encode()
 
 
 def pod_total(pod: Pod, kind: Kind) -> dict[str, Quantity]:

@@ -71,7 +71,7 @@ def test_amounts_of_zero_are_left_out():
 def test_pieces_make_one_family_with_one_head():
     pods = [pod(spec={"containers": [container(None, {"cpu": "1"})]}) for _ in range(5)]
     pieces = list(pod_resource_metrics(pods, pods_per_chunk=2))
-    assert len(pieces) == 3
+    assert [bool(piece) for piece in pieces] == [True] * 3 + [False] * 3  # Pods without limits take time too.
     assert b"".join(pieces).count(b"# HELP") == 1
     assert b"".join(pieces) == b"".join(pod_resource_metrics(pods))
 

@@ -66,7 +66,7 @@ async def test_health_results_are_counted_under_slis(serve):
 
 @pytest.mark.parametrize(("leading", "body"), [(True, "first\nsecond\n"), (False, "")])
 async def test_resources_are_shown_by_the_leader_only(serve, leading, body):
-    content = endpoints(leading=lambda: leading, resource_metrics=lambda: iter([b"first\n", b"second\n"]))
+    content = endpoints(leading=lambda: leading, resource_metrics=lambda: iter([b"first\n", b"", b"second\n"]))
     _, client = await serve(ALL, content)
     assert (await client.get("/metrics/resources"))[:2] == (200, body)
 
