@@ -20,6 +20,7 @@ from scheduler.shadow.report import Outcome, Tally
 from scheduler.shadow.service import default_profiles
 from tests.builders import node, pod
 from tests.fakes.devices import allocated, claim, user
+from tests.fakes.reserved import reserved
 
 if TYPE_CHECKING:
     from scheduler.shadow.report import Observation
@@ -336,3 +337,11 @@ def test_an_unreadable_pod_does_not_stop_the_comparison(world: World) -> None:
     world.create("a")
     world.bind("a", "n1")
     assert (world.outcomes, world.observer.waiting) == ([("a", Outcome.AGREED)], 0)
+
+
+def test_the_other_scheduler_is_expected_to_respect_a_reservation() -> None:
+    world = World()
+    world.begin(reserved("n1"))
+    world.create("a")
+    world.refuse("a")
+    assert world.final("a") is Outcome.AGREED

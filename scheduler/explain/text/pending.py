@@ -71,6 +71,7 @@ def waiting(pending: Pending, *, wide: bool = False) -> list[Part]:
         parts.append(Styled(f"{_group_label(group)}: {group.cause}"))
         if remark := _local_result(group):
             parts.append(Styled(f"  evaluated locally: {remark}", "yellow"))
+        parts += [Styled(f"  {fact}.") for fact in group.facts]
     if assumptions := _assumptions(pending.groups):
         parts += [Styled(""), *assumptions]
     example = pending.groups[0].example.partition("/")

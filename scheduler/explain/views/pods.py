@@ -69,6 +69,7 @@ class PendingGroup(View, frozen=True, kw_only=True):
     - `source`: "reported". `cause` is from the pods' status, and their attempts and retries are unknown.
     - `assumed_profile`: the profile with which `example` was evaluated locally, if it was. `plugins` is from there.
     - `evaluated`: the message of that evaluation, or "" if it found a node.
+    - `facts`: for whom the nodes that it could not use are reserved, one sentence each.
     """
 
     shape: str
@@ -86,6 +87,7 @@ class PendingGroup(View, frozen=True, kw_only=True):
     source: str = ""
     assumed_profile: str = ""
     evaluated: str = ""
+    facts: tuple[str, ...] = ()
 
 
 class Pending(View, frozen=True, kw_only=True):

@@ -8,6 +8,7 @@ import numpy as np
 from msgspec.structs import replace
 
 from scheduler.api.objects import Taint
+from scheduler.api.reservation import without_reservation
 from scheduler.api.tolerations import NO_SCHEDULE
 
 if TYPE_CHECKING:
@@ -31,7 +32,7 @@ def made_healthy(node: Node) -> Node:
     """Return the node without its cordon, and without the taints that reflect its state rather than its type."""
     keys = (taint.key for taint in node.spec.taints)
     passing = frozenset(key for key in keys if key.startswith(CONDITION_PREFIXES) or key in _AUTOSCALER_TAINTS)
-    return without_taints(passing, node, uncordoned=True)
+    return without_taints(passing, without_reservation(node), uncordoned=True)
 
 
 def is_healthy(survey: Survey) -> np.ndarray[Any, np.dtype[np.bool_]]:

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final
 
+import numpy as np
 from msgspec.structs import replace
 
+from scheduler.framework.explain.reserved_nodes import reserved_against
 from scheduler.framework.explain.suggestion import Option, Suggestion
 from scheduler.framework.explain.wording import key_word, listed
 from scheduler.framework.names import POD_TOPOLOGY_SPREAD
@@ -38,7 +40,7 @@ def _changes(survey: Survey, outcome: Outcome) -> Iterator[Suggestion]:
     constraint, word = outcome.item.constraint, key_word(outcome.key)
     gone = listed(sorted(map(outcome.name, outcome.stuck or outcome.lowest)), most=3)
     removed = f" removes the {_emptiness(outcome)} {gone} and" if outcome.stuck else ""
-    if not constraint.honor_taints:
+    if not constraint.honor_taints and not _counts_reserved_node(survey, outcome):
         yield _change(
             outcome,
             "nodeTaintsPolicy",
@@ -96,6 +98,19 @@ def _changes(survey: Survey, outcome: Outcome) -> Iterator[Suggestion]:
         when_unsatisfiable="ScheduleAnyway",
         min_domains=None,
     )
+
+
+def _counts_reserved_node(survey: Survey, outcome: Outcome) -> bool:
+    """Return whether a reserved node is in a lowest domain or runs a counted pod.
+
+    Honoring taints would then change the skew only until the reservation ends.
+    """
+    item, state = outcome.item, survey.state
+    rows = np.flatnonzero(reserved_against(survey, only_taint=True))
+    if np.isin(item.column.ids[rows], outcome.lowest).any():
+        return True
+    pods = (pod for row in rows.tolist() for pod in state.pods.on_node(state.nodes.name(row)))
+    return any(pod.namespace == item.namespace and item.constraint.selector.matches(pod.shape.labels) for pod in pods)
 
 
 def _emptiness(outcome: Outcome) -> str:

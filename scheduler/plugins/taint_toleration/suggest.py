@@ -12,6 +12,7 @@ from scheduler.api.objects import Toleration
 from scheduler.api.tolerations import FILTERED_EFFECTS, tolerated_by_any
 from scheduler.framework.explain.kubectl import Command, command, patch
 from scheduler.framework.explain.node_health import CONDITION_PREFIXES, CORDON, without_taints
+from scheduler.framework.explain.reserved_nodes import reserved_against
 from scheduler.framework.explain.suggestion import Option, Suggestion
 from scheduler.framework.explain.wording import any_of, listed, nothing, open_, opens, taint_text
 from scheduler.framework.names import NODE_UNSCHEDULABLE, TAINT_TOLERATION
@@ -32,9 +33,13 @@ _TRIED: Final = 5
 
 
 def taint_options(survey: Survey) -> Iterator[Option]:
-    """For each set of untolerated taints, suggest tolerating or removing them, or that the node recovers."""
+    """For each set of untolerated taints, suggest tolerating or removing them, or that the node recovers.
+
+    Reserved nodes are left out: a pod must not take the room that another is owed.
+    """
     table = survey.state.nodes
     rows = survey.rows(TAINT_TOLERATION)
+    rows = rows[~reserved_against(survey)[rows]]
     tolerations = survey.pod.shape.pod.spec.tolerations
     ids = table.taints.ids[rows]
     seen = set()

@@ -8,6 +8,7 @@ import pytest
 
 from tests.builders import PodBuilder, node, pod
 from tests.explain.whynot.cluster import Cluster
+from tests.fakes.reserved import reserved
 
 ZONE = "topology.kubernetes.io/zone"
 WEB = {"matchLabels": {"app": "web"}}
@@ -102,3 +103,17 @@ def test_only_the_constraint_that_is_in_the_way_is_changed() -> None:
     first, second = found.edited(waits.build()).spec.topology_spread_constraints
     assert (first.max_skew, second.max_skew) == (2, 5)
     assert found.details["constraint"] == "0"
+
+
+@pytest.mark.parametrize(
+    ("nodes", "on", "offered"),
+    [
+        ([small("a", "z1"), reserved("b").zone("z2")], "a", False),
+        ([small("a", "z1"), reserved("b").zone("z1"), small("c", "z2").unschedulable()], "b", False),
+        ([*TAINTED, reserved("c").zone("z1")], "a", True),
+    ],
+    ids=["in the lowest domain", "with a counted pod", "irrelevant"],
+)
+def test_honoring_taints_is_not_suggested_because_of_a_reservation(nodes: list[Any], on: str, offered: bool) -> None:
+    found = changes(waiting(), nodes, web(1, on))
+    assert ("maxSkew" in found, "nodeTaintsPolicy" in found) == (True, offered)

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from scheduler.api.tolerations import find_untolerated
 from scheduler.framework.explain.removal import application_of, is_of_node
+from scheduler.framework.explain.reserved_nodes import lasting_taints
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -69,7 +70,7 @@ def _known(survey: Survey) -> dict[Application, PodInfo]:
 def _is_eligible(pod: PodInfo, node: Node) -> bool:
     spec = pod.shape.pod.spec
     selected = spec.node_selector.items() <= node.metadata.labels.items()
-    return selected and find_untolerated(node.spec.taints, spec.tolerations) is None
+    return selected and find_untolerated(lasting_taints(node.spec.taints), spec.tolerations) is None
 
 
 def _copy(pod: PodInfo, node: Node) -> PodInfo:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import uuid
 from functools import cache, partial
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 from msgspec.structs import replace
@@ -16,6 +16,7 @@ from scheduler.framework.explain.explainers import attributed, checked, collect,
 from scheduler.framework.explain.interface import ANOTHER_ZONE, FilterExplainer
 from scheduler.framework.explain.node_health import is_healthy, made_healthy
 from scheduler.framework.explain.node_labels import POOLS
+from scheduler.framework.explain.reserved_nodes import lasting_taints
 from scheduler.framework.explain.suggestion import Option, Suggestion
 from scheduler.framework.explain.volumes.analysis import ZONES
 from scheduler.framework.explain.wording import listed, resource_word
@@ -40,7 +41,7 @@ def options(survey: Survey) -> Iterator[Option]:
     kinds: dict[tuple[str, str, str], list[Node]] = {}
     for row in _template_rows(survey):
         node = survey.state.nodes.node(row)
-        key = pool_of(node), str(sorted(node.status.allocatable.items())), str(node.spec.taints)
+        key = pool_of(node), str(sorted(node.status.allocatable.items())), str(lasting_taints(node.spec.taints))
         kinds.setdefault(key, []).append(node)
     for index, nodes in enumerate(kinds.values()):
         yield tuple(_add_node(survey, node, "") for node in nodes)
@@ -58,14 +59,17 @@ def _variants(survey: Survey, like: Sequence[Node], *, most_common: bool) -> lis
 
 
 def _template_rows(survey: Survey) -> list[int]:
-    """Return a row for each combination of pool, zone, size and taints, the most common first."""
+    """Return a row for each combination of pool, zone, size and lasting taints, the most common first."""
     table = survey.state.nodes
     rows = np.flatnonzero(survey.live & is_healthy(survey))
     if not len(rows):
         rows = np.flatnonzero(survey.live)
     keys = (*POOLS, *_INSTANCE_TYPE_LABELS, ZONE_LABEL)
     columns = [table.labels(key).ids[rows].astype(np.int64) for key in keys]
-    columns.append(table.taints.ids[rows].astype(np.int64))
+    lists: list[Any] = table.taints.values
+    distinct: dict[object, int] = {}
+    lasting = [distinct.setdefault(lasting_taints(taints), len(distinct)) for taints in lists]
+    columns.append(np.array(lasting, np.int64)[table.taints.ids[rows]])
     sizes = table.allocatable[:, rows]
     # Nodes of one type differ slightly in what the kubelet reserves, so compare sizes to about 1%.
     rough = np.where(sizes > 100, np.round(np.log(np.maximum(sizes, 1)) * 100).astype(np.int64), sizes)
