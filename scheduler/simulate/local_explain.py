@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING, Any, Final
 
 from msgspec.structs import replace
 
-from scheduler.api.objects import Pod
+from scheduler.api.objects import Node, Pod
+from scheduler.api.reservation import find_reservation
 from scheduler.assembly.configuration import all_plugins
 from scheduler.config.features import FeatureGates
 from scheduler.config.load import default_config
@@ -17,8 +18,11 @@ from scheduler.explain.explanation import SIMULATED, attributed, explain
 from scheduler.explain.places import ALONE
 from scheduler.explain.pod_view import find_pod, pod_view
 from scheduler.explain.text.placement import comparisons
+from scheduler.framework.explain.survey import Survey
+from scheduler.plugins.taint_toleration.reservations import reservation_facts
 from scheduler.simulate.admission import AdmissionError
 from scheduler.simulate.inputs.manifests import ManifestError
+from scheduler.simulate.local_reservations import apply_reservations
 from scheduler.simulate.simulation import Simulation
 
 if TYPE_CHECKING:
@@ -54,6 +58,8 @@ class LocalCluster:
         config = config or default_config(feature_gates=gates)
         names = [profile.scheduler_name for profile in config.profiles]
         unknown = set(schedulers).difference(names)
+        objects = list(objects)
+        self._reserved = [item for item in objects if isinstance(item, Node) and find_reservation(item.spec.taints)]
         adopted = (_adopted(item, unknown, names[0]) for item in objects)
         try:
             simulation = Simulation(adopted, config, registry=all_plugins(), gates=gates, source=source)
@@ -78,6 +84,7 @@ class LocalCluster:
         info = find_pod(self._scheduler, namespace, name)
         if info is None:
             raise ManifestError(f"pod {namespace}/{name} is neither pending nor running")
+        self._see_as(pod.spec.scheduler_name)
         evaluation = self._evaluator.explain(info)
         if info.group:
             # ALONE comes first, because the explanation recognizes a group's member by that prefix.
@@ -95,6 +102,9 @@ class LocalCluster:
         deadline = time.monotonic() + _SECONDS
         return [self._evaluated(group) if time.monotonic() < deadline else group for group in groups]
 
+    def _see_as(self, scheduler_name: str) -> None:
+        apply_reservations(self._scheduler.state, self._reserved, scheduler_name, self._scheduler.profiles)
+
     def _compared(self, pod: PodInfo, decision: Decision, asked: Sequence[str]) -> Sequence[NodeComparison]:
         """Compare the nodes in the state of the evaluation, in which a bound pod is pending."""
         state, profile = self._scheduler.state, self._evaluator.profile_for(pod)
@@ -107,15 +117,22 @@ class LocalCluster:
         entry = self._scheduler.queue.get(*group.example.split("/"))
         if entry is None:  # It was bound or deleted after it was listed.
             return group
+        self._see_as(group.profile)
         plugins: Iterable[str] = ()
+        facts: Sequence[str] = ()
         if entry.gated:
             plugins, message = (entry.gating_plugin,), entry.last_message
         elif (failure := self._evaluator.decide(entry.pod)[1]) is not None:
             plugins, message = failure.unschedulable_plugins | failure.pending_plugins, failure.message
+            if self._reserved:
+                profile = self._evaluator.profile_for(entry.pod)
+                facts = reservation_facts(Survey(self._scheduler.state, profile, entry.pod))
         else:
             message = ""
         assumed = self._assumed_profile(entry.pod)
-        return replace(group, plugins=tuple(sorted(plugins)), evaluated=message, assumed_profile=assumed)
+        return replace(
+            group, plugins=tuple(sorted(plugins)), evaluated=message, assumed_profile=assumed, facts=tuple(facts)
+        )
 
     def _assumed_profile(self, pod: PodInfo) -> str:
         if not self._source:

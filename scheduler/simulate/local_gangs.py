@@ -150,7 +150,8 @@ class LocalGangs:
         conf = given.volcano() if self._has(VOLCANO_GANGS) and members != given.volcano_name else None
         takes_all = given.config is None or is_foreign
         build = partial(simulation_of, config, gates, conf, given.volcano_name, takes_all=takes_all)
-        simulation = self._input.prepared(build, self._world)
+        owner = given.volcano_name if api_group == VOLCANO_GANGS else members
+        simulation = self._input.prepared(build, self._world, owner, names)
         if api_group not in simulation.scheduler.group_schedulers:
             raise ManifestError(f"PodGroup {'/'.join(key)} is of {api_group}, which needs {NEEDS[api_group]}")
         # A cluster's waiting pods have been tried, and its changes are not edits of an input.

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections import Counter
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
 from scheduler.api.meta import Model
-from scheduler.api.objects import Pod
+from scheduler.api.objects import Node, Pod
+from scheduler.api.reservation import without_reservation
 from scheduler.api.resources import resource_of
 from scheduler.assembly.errors import ManifestError
 from scheduler.escaping import escape_line
@@ -34,7 +35,9 @@ if TYPE_CHECKING:
     from scheduler.simulate.snapshot.archive import About
     from scheduler.simulate.workloads import Workload
 
-__all__ = ["CLUSTER", "Manifests"]
+__all__ = ["CLUSTER", "RESERVATIONS_IGNORED", "Manifests"]
+
+RESERVATIONS_IGNORED: Final = "Ignored the taints with which Berth has reserved nodes: reservations end by themselves."
 
 
 class Manifests:
@@ -54,6 +57,7 @@ class Manifests:
     - `history`: the documents of workloads and custom objects, and which of them the change touches.
     - `namespace`: the namespace for documents that name none.
     - `count`: the number of objects read so far.
+    - `reserved`: the nodes that Berth had reserved, as they were read. `objects` has them without that taint.
     - `cluster_version`: the version of the live cluster that was read, if any.
 
     An object replaces one of the same kind and name from an earlier input, and takes its position. Names must be unique
@@ -69,6 +73,7 @@ class Manifests:
         self.left_out: dict[str, str] = {}
         self.notes: list[str] = []
         self.cluster_version: ClusterVersion | None = None
+        self.reserved: list[Node] = []
         self.findings: list[Finding] = []
         self.unsupported: Counter[str] = Counter()
         self.snapshots: dict[str, About] = {}
@@ -210,6 +215,8 @@ class Manifests:
 
     def add(self, place: str, item: Model) -> None:
         """Add an object. Raises ManifestError if the current input already has one of the same kind and name."""
+        if isinstance(item, Node):
+            item = self._unreserved(item)
         key = _key(item)
         self._register(place, (resource_of(type(item)).kind, *key[1:]), item)
         if key in self._objects:
@@ -222,6 +229,15 @@ class Manifests:
             item = applied_over(self._objects[key], item)
         self._places[key] = place
         self._objects[key] = item
+
+    def _unreserved(self, node: Node) -> Node:
+        """Return a node without its reservation, which would not last until the simulated end state."""
+        plain = without_reservation(node)
+        if plain is not node:
+            if not self.reserved:
+                self.notes.append(RESERVATIONS_IGNORED)
+            self.reserved.append(node)
+        return plain
 
     def add_workload(self, workload: Workload) -> None:
         """Add a workload. Raises ManifestError if this input already has one of its kind and name."""

@@ -11,9 +11,11 @@ from scheduler.assembly.errors import ManifestError
 from scheduler.config.features import FeatureGates
 from scheduler.config.load import default_config
 from scheduler.simulate.admission import AdmissionError
+from scheduler.simulate.inputs.collection import RESERVATIONS_IGNORED
 from scheduler.simulate.inputs.live import read_cluster, read_kinds
 from scheduler.simulate.inputs.live_described import add_described
 from scheduler.simulate.inputs.manifests import Manifests, read_manifests
+from scheduler.simulate.local_reservations import apply_reservations
 from scheduler.simulate.simulation import Simulation
 from scheduler.simulate.volcano.inputs import check_objects, with_volcano_kinds
 from scheduler.simulate.volcano.simulation import VolcanoSimulation
@@ -22,7 +24,7 @@ from scheduler.simulate.world import ChangeError, World
 from scheduler.volcano.model.task import job_key
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Callable, Collection, Sequence
 
     from scheduler.api.kinds import Kind
     from scheduler.config.types import KubeSchedulerConfiguration
@@ -32,7 +34,8 @@ if TYPE_CHECKING:
 class LocalInput:
     """The objects of files, or of the cluster of a kubeconfig and a context, or both. Methods raise ManifestError.
 
-    `note` receives remarks on the input, such as kinds that were skipped.
+    `note` receives remarks on the input, such as kinds that were skipped. A cluster without files is explained as it
+    is now, with the reservations of other schedulers.
     """
 
     def __init__(self, paths: Sequence[str], cluster: tuple[str, str] | None, note: Callable[[str], object]) -> None:
@@ -49,6 +52,9 @@ class LocalInput:
         read_manifests(paths, over=manifests)
         if cluster is not None and paths:
             add_described(manifests, *cluster)
+        self._reserved = [] if paths else manifests.reserved
+        if self._reserved:
+            manifests.notes.remove(RESERVATIONS_IGNORED)
 
     def world(self, kinds: Sequence[Kind[Any]], volcano_name: str, confs: Sequence[VolcanoConf] = ()) -> World:
         """Add the objects of the declared `kinds`, and return a world with the pods of all workloads. Call it once.
@@ -75,13 +81,16 @@ class LocalInput:
         """Return a new world of the input, before admission and controllers. Call `world` first."""
         return World(self.manifests.objects, self.manifests.workloads.values())
 
-    def prepared(self, build: Callable[[World], Simulation], world: World) -> Simulation:
-        """Return a simulation that has its objects, and that will not run."""
+    def prepared(
+        self, build: Callable[[World], Simulation], world: World, scheduler_name: str, profiles: Collection[str] = ()
+    ) -> Simulation:
+        """Return a simulation that has its objects, and that will not run. See `apply_reservations` for the names."""
         try:
             simulation = build(world)
         except (AdmissionError, ChangeError) as exc:
             raise ManifestError(str(exc)) from exc
         simulation.prepare()
+        apply_reservations(simulation.scheduler.state, self._reserved, scheduler_name, profiles)
         if isinstance(simulation, VolcanoSimulation):
             withheld = simulation.jobs.uncreated(simulation.cluster, before_enqueue=True)
             for text in dict.fromkeys(f"Pods of {job_key(pod)} are not created: {reason}." for pod, reason in withheld):
@@ -117,4 +126,4 @@ def load_simulation(
     found, gates = LocalInput(paths, cluster, note), FeatureGates()
     world = found.world(with_volcano_kinds((), [conf]), name, [conf])
     build = partial(simulation_of, default_config(feature_gates=gates), gates, conf, name)
-    return cast("VolcanoSimulation", found.prepared(build, world))
+    return cast("VolcanoSimulation", found.prepared(build, world, name))
