@@ -89,6 +89,8 @@ class WorkQueue:
         try:
             while self._due:
                 await self._run(self._due.popleft())
+                if self._due:  # Work that has nothing to write never yields.
+                    await asyncio.sleep(0)
         finally:
             self._workers -= 1
 

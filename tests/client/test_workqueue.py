@@ -8,6 +8,7 @@ import pytest
 from scheduler.client import workqueue
 from scheduler.client.errors import ApiError, NotLeadingError, TransportError
 from scheduler.client.workqueue import WORKERS, WorkQueue
+from tests.concurrency.turns import Turns
 
 
 async def test_concurrency_is_bounded_and_only_the_latest_work_of_a_key_runs():
@@ -55,3 +56,17 @@ async def test_work_that_is_not_urgent_runs_later(monkeypatch):
     assert workers.empty()
     await (await asyncio.wait_for(workers.get(), 30))
     assert done.get_nowait() == "written"
+
+
+async def test_other_tasks_run_between_pieces_of_work_that_never_wait():
+    turns = Turns()
+
+    async def work():
+        turns.note()
+
+    async with asyncio.TaskGroup() as tasks:
+        queue = WorkQueue(tasks.create_task)
+        for number in range(100):
+            queue.put(str(number), work)
+    assert turns.total == 100
+    assert turns.most <= WORKERS
