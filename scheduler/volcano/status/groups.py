@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from scheduler.api import volcano as api
 from scheduler.api.kinds import manifest_of
 from scheduler.api.times import parse_time
+from scheduler.concurrency.suspension import with_checkpoints
 from scheduler.config.volcano.types import DEFAULT_SCHEDULER_NAME
 from scheduler.volcano.kinds import POD_GROUPS
 from scheduler.volcano.model.result import JobResult, SessionResult, changed_keys
@@ -91,7 +92,8 @@ class GroupStatuses:
         names = store.changes(POD_GROUPS.key, self._version)
         self._last, self._version = {**result.jobs, **result.skipped}, store.version(POD_GROUPS.key)
         changed = changed_keys(before, self._last)
-        for key in dict.fromkeys([*changed, *(result.jobs if names is None else map("/".join, names))]):
+        keys = dict.fromkeys([*changed, *(result.jobs if names is None else map("/".join, names))])
+        for key in with_checkpoints(keys):
             if key in result.jobs:
                 self._update(result.jobs[key], result.uid)
             elif self._reported.pop(key, None):
@@ -134,7 +136,7 @@ class GroupStatuses:
         before, self._plugin_events = self._plugin_events, extra
         if extra != before:
             changed = changed + [key for key in {*extra, *before} if extra.get(key) != before.get(key)]
-        for key in dict.fromkeys(changed):
+        for key in with_checkpoints(dict.fromkeys(changed)):
             job = self._last.get(key)
             if job is None or job.group is None:
                 self._recorded.pop(key, None)

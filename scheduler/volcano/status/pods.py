@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from scheduler.api.objects import PodCondition
 from scheduler.api.volcano import UNSCHEDULABLE
+from scheduler.concurrency.suspension import with_checkpoints
 from scheduler.volcano.model.result import JobResult, changed_keys
 from scheduler.volcano.nominations import new_nomination
 from scheduler.volcano.status.lanes import Lanes
@@ -59,8 +60,8 @@ class PodStatuses:
         lost = [key for key, one in self._unseen.items() for old in one.values() if now - old.queued_at >= RESEND_AFTER]
         keys = dict.fromkeys([*changed_keys(previous, self._last), *lost])
         before = {uid: patch for key in keys for uid, patch in self._unseen.pop(key, {}).items()}
-        for key in keys:
-            for pod, status in _waiting(self._last.get(key)):
+        for key in with_checkpoints(keys):
+            for pod, status in with_checkpoints(_waiting(self._last.get(key))):
                 patch = before.pop(pod.uid, None)
                 if pod.gates or ((patch is None or patch.status == status) and status.is_on(pod)):
                     continue
