@@ -113,6 +113,7 @@ def assemble(
         writer=ObjectWriter(lambda request: writer.send(request)),
         pod_index=pod_index,
         reorder=reorder,
+        keep_alive=lambda: scheduler.lock.renew(),
         clock=clock,
     )
     profiles = build_profiles(config, registry, handle, source=source)

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple, Protocol
 from scheduler.framework.interface import Plugin
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
+    from collections.abc import Callable, Mapping, Sequence
 
     import numpy as np
     import numpy.typing as npt
@@ -72,6 +72,9 @@ class FailedGroup(Protocol):
 
     def fits(self, assignments: Sequence[Assignment]) -> bool:
         """Return whether these assignments pass the filters in the current state, and leave it unchanged."""
+
+    def reprieve_check(self, assignments: Sequence[Assignment]) -> Callable[[Sequence[PodInfo]], bool]:
+        """For assignments that fit now, return a cheaper `fits` that takes the pods that were just put back."""
 
 
 class PlacementFeasiblePlugin(Plugin):

@@ -134,6 +134,8 @@ class Handle(msgspec.Struct, frozen=True):
     """By plugin name, state that all instances of the plugin share. An entry lasts while one of them holds it."""
     polls: Polls = msgspec.field(default_factory=Polls)
     """Fetches data in the background. Put `polls.of(feed)` in the plugin's `polls`."""
+    keep_alive: Callable[[], None] = lambda: None
+    """Tells `--stall-timeout` that a long search, which is certain to end, has advanced."""
 
     def watched(self, kind: Kind[T]) -> Watched[T]:
         """Return the cached objects of a kind in the plugin's `watches`."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Callable, Sequence
 
     from scheduler.cache.pods import PodInfo
     from scheduler.framework.cycle import Cycle
@@ -32,6 +32,10 @@ class PreemptionGuard:
         """Return at most how many of these members of the pod's group would be admitted in the current state."""
         del cycle
         return len(pods)
+
+    def group_check(self, cycle: Cycle, pods: Sequence[PodInfo]) -> Callable[[], bool]:
+        """Return a test of whether all these members would be admitted. It runs once for each possible victim."""
+        return lambda: self.most_admitted(cycle, pods) >= len(pods)
 
 
 class Scope(NamedTuple):

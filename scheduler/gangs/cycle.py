@@ -22,6 +22,7 @@ from scheduler.framework.status import Code, PluginError, Status, error, unsched
 from scheduler.gangs.binding import PodGroupBinding
 from scheduler.gangs.search import UNSCHEDULABLE, GroupSearch, Result
 from scheduler.gangs.status import SCHEDULED, StatusWriter
+from scheduler.gangs.time_limits import OutOfTimeError, SlowSearches
 from scheduler.metrics.pod_groups import group_metrics
 from scheduler.queue.groups import QueuedGroup
 
@@ -59,6 +60,7 @@ class PodGroupCycle(GroupScheduler):
         self._placements = handle.feature_enabled("TopologyAwareWorkloadScheduling")
         self._binding = PodGroupBinding(scheduler)
         self._status = StatusWriter(handle)
+        self._slow = SlowSearches(handle.clock)
         self._metrics = group_metrics(scheduler.metrics)
         handle.declarations.watch(self, (POD_GROUPS,))
         scheduler.state.objects.listen(POD_GROUPS.key, queue.group_changed)
@@ -136,13 +138,21 @@ class PodGroupCycle(GroupScheduler):
 
     def _attempt(self, profile: Profile, group: PodGroup, entries: Sequence[QueuedPod], start: float) -> str:
         """Search, then bind or report. Return the result for the metrics."""
-        search = GroupSearch(self._scheduler, profile, group, entries, placements=self._placements)
+        uid = group.metadata.uid
+        if paused := self._slow.why_paused(uid):
+            return self._postpone(group, entries, paused)
+        deadline = self._slow.deadline(uid, has_extenders=bool(profile.extenders))
+        search = GroupSearch(self._scheduler, profile, group, entries, placements=self._placements, deadline=deadline)
         made_room = None
         try:
             result = search.run()
             self._metrics.algorithm_duration.labels().observe(time.perf_counter() - start)
             if result.status is not None and result.status.rejected:
                 made_room = self._post_filter(profile, search)
+        except OutOfTimeError:
+            log.warning("Pod group %s: %s", "/".join(group.key), deadline.message)
+            self._slow.give_up(uid, deadline)
+            return self._postpone(group, entries, deadline.message)
         except Exception as exc:
             log.exception("Cycle of pod group %s failed", "/".join(group.key))
             result = Result(error(f"{type(exc).__name__}: {exc}"))
@@ -156,6 +166,12 @@ class PodGroupCycle(GroupScheduler):
             self._fail(entry, tried, own if own and not own.rejected else outcome.error(message))
         self._status.set(group, outcome.SCHEDULER_ERROR, message)
         return "error"
+
+    def _postpone(self, group: PodGroup, entries: Sequence[QueuedPod], message: str) -> str:
+        for entry in entries:
+            self._fail(entry, None, Failure(outcome.UNSCHEDULABLE, message, _BY_GROUP, nominated_node=""))
+        self._status.set(group, outcome.UNSCHEDULABLE, message)
+        return "unschedulable"
 
     def _post_filter(self, profile: Profile, search: GroupSearch) -> GroupPostFilterResult:
         """Run the plugins in order until one succeeds or returns UnschedulableAndUnresolvable."""

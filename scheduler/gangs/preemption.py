@@ -16,11 +16,10 @@ from scheduler.concurrency.suspension import checkpoint
 from scheduler.framework.group_points import GroupPostFilterResult, PodGroupPostFilterPlugin
 from scheduler.framework.interface import Eviction
 from scheduler.framework.pod_groups import PodGroups
-from scheduler.framework.preemption_guards import guards_of
-from scheduler.framework.runtime.batch_filter import by_amounts_only
 from scheduler.framework.runtime.filtering import competing_nominations, try_row
 from scheduler.framework.status import Code, PluginError, Status, error, unresolvable, unschedulable
-from scheduler.gangs.victims import remove, reprieve, units_below
+from scheduler.gangs.time_limits import LAST_SLICE, Deadline, OutOfTimeError, Progress, UnfinishedChoices
+from scheduler.gangs.victims import reprieve, units_below, without
 from scheduler.metrics.pod_groups import group_metrics
 from scheduler.plugins.defaultpreemption import messages
 from scheduler.plugins.defaultpreemption.backoff import BACKING_OFF
@@ -33,10 +32,12 @@ from scheduler.plugins.defaultpreemption.preview import PreemptionPreview
 from scheduler.plugins.defaultpreemption.victims import NO_VICTIMS
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Callable, Iterator, Sequence
 
     from scheduler.api.meta import ObjectReference
     from scheduler.cache.pods import PodInfo
+    from scheduler.cache.state import ClusterState
+    from scheduler.cache.what_if import WhatIf
     from scheduler.config.args.default_preemption import DefaultPreemptionArgs
     from scheduler.framework.cycle import Cycle
     from scheduler.framework.diagnosis import Rejections
@@ -46,6 +47,8 @@ if TYPE_CHECKING:
     from scheduler.gangs.victims import Unit, Victims
     from scheduler.plugins.defaultpreemption.candidates import Rows
 
+    _Choice = tuple[Sequence[Assignment], Victims] | Progress | Status
+
 _TYPE: Final = "podgroup"
 _NOT_ALONE: Final = "a member does not preempt on its own; see the condition of its PodGroup."
 _SLOW: Final = 0.25
@@ -53,6 +56,13 @@ _SLOW: Final = 0.25
 _PAUSE: Final = 4.0
 """Slow fruitless searches together take at most one part in this many of the scheduler's time."""
 _HELD: Final = unresolvable("waiting for the preemption for this pod group to be finished")
+_UNFINISHED: Final = unschedulable("the choice of victims continues in the next attempt, so that other pods go first")
+
+
+def _assigned_pods(state: ClusterState) -> Iterator[PodInfo]:
+    for row in state.nodes.order.rows().tolist():
+        checkpoint()
+        yield from state.pods.on_node(state.nodes.name(row))
 
 
 class _GroupExecutor(Executor):
@@ -70,6 +80,8 @@ class _GroupExecutor(Executor):
 class _UnitDryRun(DryRun):
     """A single pod's dry run, in which members of groups are victims in units."""
 
+    keep_alive: Callable[[], None]
+
     def _outcomes(self, rows: Rows) -> Tried:
         state = self._cycle.state
         if not any(pod.group for row in rows.tolist() for pod in state.pods.on_node(state.nodes.name(row))):
@@ -82,10 +94,11 @@ class _UnitDryRun(DryRun):
         units = units_below(cycle.pod.priority, state.pods.on_node(node), state, self._now)
         if not units:
             return NO_VICTIMS
-        with state.what_if() as trial:
+        if self._filters.columns_only:
+            units = [unit._replace(node=node) for unit in units]
+        with without(state, units, self.keep_alive) as trial:
             verdict = partial(self._filters.verdict, row)
             rejection = partial(try_row, cycle, trial, competing_nominations(cycle, node), row, verdict)
-            remove(units, trial)
             if (status := rejection()) is not None:
                 return status
             victims = reprieve(units, self._budgets, trial, lambda _unit: rejection() is None)
@@ -102,9 +115,10 @@ class GroupPreemption(DefaultPreemption, PodGroupPostFilterPlugin):
     def __init__(self, args: DefaultPreemptionArgs, handle: Handle) -> None:
         super().__init__(args, handle)
         self._state = handle.state
-        self._clock = handle.clock
+        self._clock, self._keep_alive = handle.clock, handle.keep_alive
         self._fruitless: dict[tuple[str, int, int], tuple[float, Status]] = {}
         """By UID, minCount and number of pending members: until when a slow search's rejection stands."""
+        self._unfinished = UnfinishedChoices(handle.clock)
         self._groups = PodGroups(handle.state)
         self._group_metrics = group_metrics(handle.metrics)
         self._group_executor = _GroupExecutor(handle, asynchronous=self._asynchronous)
@@ -131,6 +145,8 @@ class GroupPreemption(DefaultPreemption, PodGroupPostFilterPlugin):
     def _dry_run(self, cycle: Cycle, rejections: Rejections, rows: Rows, now: float) -> DryRun:
         kind = _UnitDryRun if len(cycle.state.members) else DryRun
         dry_run = kind(cycle, rejections, self._budgets.current(), now, self._orders)
+        if isinstance(dry_run, _UnitDryRun):
+            dry_run.keep_alive = self._keep_alive
         dry_run.run(rows, candidates_wanted(self._args, len(rows)))
         return dry_run
 
@@ -147,10 +163,15 @@ class GroupPreemption(DefaultPreemption, PodGroupPostFilterPlugin):
         return result._replace(status=Status(code, (message,)))
 
     def preview_group(self, failed: FailedGroup) -> tuple[Sequence[Assignment], Sequence[PodInfo]] | None:
-        """Return the members' nodes and the victims if preemption would make room, without side effects."""
+        """Return the members' nodes and the victims if preemption would make room, without side effects.
+
+        Raises PluginError if that takes too long.
+        """
         if any(pod.preemption_policy == "Never" for pod in failed.pods):
             return None
-        found = self._select(failed)
+        found = self._select(failed, None, LAST_SLICE)
+        if isinstance(found, Progress):
+            raise PluginError(f"choosing the victims takes more than {LAST_SLICE:g}s, so they are not predicted")
         return None if isinstance(found, Status) else (found[0], found[1].pods)
 
     def _preempt_for(self, failed: FailedGroup) -> GroupPostFilterResult:
@@ -174,7 +195,11 @@ class GroupPreemption(DefaultPreemption, PodGroupPostFilterPlugin):
         if key in self._fruitless:
             return self._fruitless[key][1]
         start = time.perf_counter()
-        found = self._select(failed)
+        known, allowed = self._unfinished.take(key[0])
+        found = self._select(failed, known, allowed)
+        if isinstance(found, Progress):
+            self._unfinished.keep(key[0], found, allowed)
+            return _UNFINISHED
         seconds = time.perf_counter() - start
         code = found.code if isinstance(found, Status) else Code.SUCCESS
         self._group_metrics.evaluation_duration.labels(_TYPE, str(code)).observe(seconds)
@@ -182,38 +207,53 @@ class GroupPreemption(DefaultPreemption, PodGroupPostFilterPlugin):
             self._fruitless[key] = self._clock() + _PAUSE * seconds * (len(self._fruitless) + 1), found
         return found
 
-    def _select(self, failed: FailedGroup) -> tuple[Sequence[Assignment], Victims] | Status:
-        """Select victims of lower priority, if possible without those whose eviction was refused."""
+    def _select(self, failed: FailedGroup, known: Progress | None, seconds: float) -> _Choice:
+        """Select victims of lower priority, if possible without those whose eviction was refused.
+
+        It continues from `known` if that still holds, and returns its progress if `seconds` are not enough.
+        """
         state = self._state
-        pods = (pod for row in state.nodes.order.rows().tolist() for pod in state.pods.on_node(state.nodes.name(row)))
-        units = units_below(failed.group.priority, pods, state, time.time())
+        units = units_below(failed.group.priority, _assigned_pods(state), state, time.time())
         if not units:
             return unresolvable("No preemption victims found for incoming preemptor")
-        willing = [unit for unit in units if not any(map(self._group_executor.failures.refused_at, unit.pods))]
-        if 0 < len(willing) < len(units) and not isinstance(found := self._select_among(failed, willing), Status):
-            return found
-        return self._select_among(failed, units)
+        needed = self._groups.minimum(failed.group) - len(self._groups.scheduled(failed.group.key))
+        if known is not None and known.is_for(failed.pods) and len(known.assignments) >= needed:
+            allowed = [unit for unit in units if unit.key not in known.spared]
+            with without(state, (unit for unit in allowed if not known.stays.get(unit.key)), self._keep_alive) as trial:
+                if failed.fits(known.assignments):
+                    return self._reprieve(failed, allowed, trial, known, seconds)
+        refused = {unit.key for unit in units if any(map(self._group_executor.failures.refused_at, unit.pods))}
+        if 0 < len(refused) < len(units):
+            found = self._select_among(failed, units, refused, seconds)
+            if not isinstance(found, Status):
+                return found
+        return self._select_among(failed, units, set(), seconds)
 
-    def _select_among(self, failed: FailedGroup, units: list[Unit]) -> tuple[Sequence[Assignment], Victims] | Status:
-        """Place the group without any of the units, then keep those that this placement has room for."""
-        guards = ((cycle, guard) for cycle in failed.cycles[:1] for guard in guards_of(cycle))
-        over_quota = any(guard.most_admitted(cycle, failed.pods) < len(failed.pods) for cycle, guard in guards)
-        with self._state.what_if() as trial:
-            remove(units, trial)
+    def _select_among(self, failed: FailedGroup, units: list[Unit], spared: set[str], seconds: float) -> _Choice:
+        """Place the group without any unit but the spared ones, then keep those that this placement has room for."""
+        allowed = [unit for unit in units if unit.key not in spared]
+        with without(self._state, allowed, self._keep_alive) as trial:
             status, assignments = failed.search_again()
             if status is not None:
-                trial.undo(checkpoint)
                 return status
-            nodes = {node for _, node in assignments}
-            is_local = not over_quota and all(by_amounts_only(cycle.filters) for cycle, _ in assignments)
+            return self._reprieve(failed, allowed, trial, Progress(failed.pods, assignments, spared), seconds)
 
-            def fits(unit: Unit) -> bool:
-                unrelated = not any(pod.node_name in nodes or pod.shape.terms.required_anti for pod in unit.pods)
-                return (is_local and unrelated) or failed.fits(assignments)
+    def _reprieve(
+        self, failed: FailedGroup, units: list[Unit], trial: WhatIf, progress: Progress, seconds: float
+    ) -> _Choice:
+        check, checked_before = failed.reprieve_check(progress.assignments), len(progress.stays)
+        deadline = Deadline(self._clock, seconds)
 
-            victims = reprieve(units, self._budgets.current(), trial, fits)
-            trial.undo(checkpoint)
-        return assignments, victims
+        def fits(unit: Unit) -> bool:
+            self._keep_alive()
+            if len(progress.stays) > checked_before:
+                deadline.check()
+            return check(unit.pods)
+
+        try:
+            return progress.assignments, reprieve(units, self._budgets.current(), trial, fits, progress.stays)
+        except OutOfTimeError:
+            return progress
 
     def _evict(self, failed: FailedGroup, assignments: Sequence[Assignment], victims: Victims) -> GroupPostFilterResult:
         first = failed.pods[0]

@@ -20,6 +20,7 @@ from scheduler.framework.cycle import Cycle
 from scheduler.framework.group_points import Assignment, Placement, Proposal
 from scheduler.framework.pod_groups import PodGroups
 from scheduler.framework.status import Code, PluginError, Status, error, unschedulable
+from scheduler.gangs.reprieve_check import ReprieveCheck
 from scheduler.metrics.pod_groups import group_metrics
 
 if TYPE_CHECKING:
@@ -31,6 +32,7 @@ if TYPE_CHECKING:
     from scheduler.cycle.group.transaction import Transaction
     from scheduler.cycle.scheduler import Scheduler
     from scheduler.framework.runtime.profile import Profile
+    from scheduler.gangs.time_limits import Deadline
     from scheduler.queue.entry import QueuedPod
 
 UNSCHEDULABLE: Final = "pod group is unschedulable"
@@ -64,11 +66,20 @@ class GroupSearch:
     """The searches of one attempt, and the `FailedGroup` for its PostFilter plugins.
 
     With `placements` (feature gate TopologyAwareWorkloadScheduling), the group is tried in each generated placement.
+    `run` and `search_again` raise OutOfTimeError at the `deadline`.
     """
 
     def __init__(
-        self, scheduler: Scheduler, profile: Profile, group: PodGroup, entries: Sequence[QueuedPod], *, placements: bool
+        self,
+        scheduler: Scheduler,
+        profile: Profile,
+        group: PodGroup,
+        entries: Sequence[QueuedPod],
+        *,
+        placements: bool,
+        deadline: Deadline | None = None,
     ) -> None:
+        self._deadline = deadline
         self._scheduler = scheduler
         assert scheduler.handle is not None
         self._random = scheduler.handle.random
@@ -97,11 +108,20 @@ class GroupSearch:
 
     def fits(self, assignments: Sequence[Assignment]) -> bool:
         """Return whether each member in turn passes the filters on its node."""
-        with self._workspace() as workspace:
+        return self._fits(self._profile, assignments)
+
+    def reprieve_check(self, assignments: Sequence[Assignment]) -> ReprieveCheck:
+        """For assignments that fit now, return a cheaper `fits` that takes the pods that were just put back."""
+        return ReprieveCheck(self._profile, assignments, self._fits)
+
+    def _fits(self, profile: Profile, assignments: Sequence[Assignment]) -> bool:
+        with self._workspace(profile) as workspace:
             transaction = workspace.begin()
             for old, node in assignments:
+                self._scheduler.lock.renew()
+                checkpoint()
                 cycle = Cycle(old.pod, old.state, old.profile_name)
-                if filter_node(self._profile, cycle, node) or transaction.allocate(cycle, node) is not None:
+                if filter_node(profile, cycle, node) or transaction.allocate(cycle, node) is not None:
                     return False
         return True
 
@@ -136,13 +156,18 @@ class GroupSearch:
             metrics.placement_evaluations.labels(label, profile.name).inc()
             metrics.placement_duration.labels(label, profile.name).observe(time.perf_counter() - start)
             if len(placements) > 1:
-                self._yield()
+                checkpoint()
+            if self._is_late() and any(each.status is None for each in results):
+                break  # A placement that fits is better than none, and repeating it takes time too.
         chosen = self._choose(placements, results)
         result = self._in(placements[chosen], record=True, seed=seed) if repeat else results[chosen]
         if result.status is None or result.status.code is Code.ERROR:
             return result
         summary = f"0/{len(placements)} placements are available, first placement status: {result.status.reasons[0]}"
         return Result(unschedulable(UNSCHEDULABLE, summary), result.tried)
+
+    def _is_late(self) -> bool:
+        return self._deadline is not None and self._deadline.passed(0.5)
 
     def _generate(self) -> Sequence[Placement]:
         generators = self._profile.placement_generate
@@ -170,9 +195,12 @@ class GroupSearch:
         if seed is not None and placement.nodes is not None:
             self._algorithm.next_start = seed % len(placement.nodes)
         tried: list[Tried] = []
-        with self._workspace() as workspace:
+        with self._workspace(self._profile) as workspace:
             transaction = workspace.begin()
             for entry in self._entries:
+                self._scheduler.lock.renew()
+                if self._deadline is not None:
+                    self._deadline.check()
                 tried.append(self._place(entry, placement, transaction, ties, record=record))
                 failure = tried[-1].failure
                 if failure is not None and not failure.rejected:
@@ -182,7 +210,7 @@ class GroupSearch:
                 if failure is not None and (status := self._infeasible(scheduled, remaining)) is not None:
                     break
                 if not len(tried) % _UNINTERRUPTED:
-                    self._yield()
+                    checkpoint()
         return Result(status, tried)
 
     def _place(
@@ -213,9 +241,5 @@ class GroupSearch:
                 return status
         return None
 
-    def _workspace(self) -> Workspace:
-        return Workspace(self._scheduler.state, self._profile, hide_nominations=False)
-
-    def _yield(self) -> None:
-        self._scheduler.lock.renew()
-        checkpoint()
+    def _workspace(self, profile: Profile) -> Workspace:
+        return Workspace(self._scheduler.state, profile, hide_nominations=False)

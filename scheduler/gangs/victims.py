@@ -5,6 +5,7 @@ Source: pkg/scheduler/framework/preemption/types.go, util.go and podgrouppreempt
 
 from __future__ import annotations
 
+from contextlib import contextmanager
 from typing import TYPE_CHECKING, NamedTuple
 
 from scheduler.api.sort_slice import sort_slice
@@ -12,9 +13,10 @@ from scheduler.cache.pods import NO_ROW
 from scheduler.concurrency.suspension import checkpoint
 from scheduler.framework.pod_groups import PodGroups
 from scheduler.framework.status import PluginError
+from scheduler.gangs.time_limits import OutOfTimeError
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Sequence
+    from collections.abc import Callable, Iterable, Iterator, Sequence
 
     from scheduler.cache.members import GroupKey
     from scheduler.cache.pods import PodInfo
@@ -24,10 +26,24 @@ if TYPE_CHECKING:
 
 
 class Unit(NamedTuple):
-    """Pods that are evicted together. A lower `rank` means a more important unit."""
+    """Pods that are evicted together. A lower `rank` means a more important unit.
+
+    If `node` is set, the pods on other nodes cannot affect the preemptor.
+    """
 
     rank: tuple[int, bool, int, float, int]
     pods: Sequence[PodInfo]
+    node: str = ""
+
+    @property
+    def moved(self) -> Sequence[PodInfo]:
+        """The pods that a trial removes and puts back."""
+        return [pod for pod in self.pods if pod.node_name == self.node] if self.node else self.pods
+
+    @property
+    def key(self) -> str:
+        """The UID of the first pod, which identifies the unit in a later attempt."""
+        return self.pods[0].uid
 
 
 class Victims(NamedTuple):
@@ -68,26 +84,66 @@ def units_below(priority: int, pods: Iterable[PodInfo], state: ClusterState, now
 def remove(units: Iterable[Unit], trial: WhatIf) -> None:
     """Take the units' pods off their nodes."""
     for unit in units:
-        checkpoint()
-        for pod in unit.pods:
+        for pod in unit.moved:
+            checkpoint()
             trial.remove(pod)
 
 
-def reprieve(units: Sequence[Unit], budgets: Budgets, trial: WhatIf, fits: Callable[[Unit], bool]) -> Victims:
+@contextmanager
+def without(state: ClusterState, units: Iterable[Unit], keep_alive: Callable[[], None]) -> Iterator[WhatIf]:
+    """Remove units for a trial that may put them back and remove them again, but changes no other pod.
+
+    At the end, restoring the missing pods is cheaper than undoing each step. It yields to the event loop too, unless
+    the attempt has failed or is cancelled.
+    """
+    with state.what_if() as trial:
+        for unit in units:
+            keep_alive()
+            remove([unit], trial)
+        removed = [pod for _, pod in trial.steps]
+
+        def put_back() -> None:
+            for pod in removed:
+                if pod.row == NO_ROW:
+                    keep_alive()
+                    checkpoint()
+                    trial.restore(pod)
+            trial.steps.clear()
+
+        try:
+            yield trial
+        except OutOfTimeError:
+            put_back()
+            raise
+        put_back()
+
+
+def reprieve(
+    units: Sequence[Unit],
+    budgets: Budgets,
+    trial: WhatIf,
+    fits: Callable[[Unit], bool],
+    stays: dict[str, bool] | None = None,
+) -> Victims:
     """Put each removed unit back if the preemptor then still `fits`, and return the others.
 
-    Units that violate a budget go first, and otherwise the most important ones.
+    Units that violate a budget go first, and otherwise the most important ones. `stays` receives each verdict by
+    the unit's key. The units that it already has are not checked again, and those that stay must be in place.
     """
+    stays = {} if stays is None else stays
     units = sort_slice(units, key=lambda unit: unit.rank)
     flags = iter(budgets.violating([pod for unit in units for pod in unit.pods]))
     charged = [(sum(next(flags) for _ in unit.pods), unit) for unit in units]
     victims, violations = [], 0
     for violated, unit in sorted(charged, key=lambda pair: not pair[0]):
         checkpoint()
-        for pod in unit.pods:
-            trial.restore(pod)
-        if not fits(unit):
-            remove([unit], trial)
+        if (key := unit.key) not in stays:
+            for pod in unit.moved:
+                trial.restore(pod)
+            stays[key] = fits(unit)
+            if not stays[key]:
+                remove([unit], trial)
+        if not stays[key]:
             victims.append(unit)
             violations += violated
     victims = sort_slice(victims, key=lambda unit: unit.rank)

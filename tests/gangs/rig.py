@@ -10,7 +10,7 @@ from scheduler.assembly.build import assemble, connect
 from scheduler.client.kinds import PODS, resource_for_kind
 from scheduler.client.memory import MemoryCluster, MemoryWriter
 from scheduler.config.features import FeatureGates
-from scheduler.config.load import default_config
+from scheduler.config.load import load_config
 from scheduler.cycle.self_check import check
 from scheduler.explain.recording.store import RecordStore
 from scheduler.plugins.registry import IN_TREE
@@ -18,7 +18,7 @@ from tests import builders
 from tests.cycle.rig import Clock, Rig
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Mapping
 
     from scheduler.api.pod_groups import PodGroup
 
@@ -56,20 +56,34 @@ def pod_group(name: str, min_count: int | None, **spec: Any) -> Any:
 
 
 class GangRig(Rig):
-    """The default profile with GenericWorkload, decision records and the self-check."""
+    """The default profile with GenericWorkload, decision records and the self-check. `plugins` adds factories."""
 
-    def __init__(self, *, topology: bool = False, writer: Callable[[MemoryCluster], Any] = MemoryWriter) -> None:
+    def __init__(
+        self,
+        *,
+        topology: bool = False,
+        writer: Callable[[MemoryCluster], Any] = MemoryWriter,
+        plugins: Mapping[str, Any] | None = None,
+        checked: bool = True,
+    ) -> None:
         gates = FeatureGates({"GenericWorkload": True, "TopologyAwareWorkloadScheduling": topology})
         self.cluster, self.clock, self.records = MemoryCluster(), Clock(), RecordStore()
         self.writer = writer(self.cluster)
+        registry = {**IN_TREE, **(plugins or {})}
+        document = {
+            "apiVersion": "kubescheduler.config.k8s.io/v1",
+            "kind": "KubeSchedulerConfiguration",
+            "profiles": [{"plugins": {"multiPoint": {"enabled": [{"name": name} for name in plugins or ()]}}}],
+        }
+        config = load_config(document, source="test", known_plugins=registry, feature_gates=gates)
         self.scheduler = assemble(
-            default_config(feature_gates=gates),
-            registry=IN_TREE,
+            config,
+            registry=registry,
             gates=gates,
             writer=self.writer,
             clock=self.clock,
             random_source=random.Random(7),
-            checked=check,
+            checked=check if checked else None,
             journal=self.records,
         )
         self.queue, self.state, self.metrics = self.scheduler.queue, self.scheduler.state, self.scheduler.metrics

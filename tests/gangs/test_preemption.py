@@ -144,3 +144,15 @@ async def test_the_disruption_mode_decides_whether_peers_are_evicted(preemptor, 
     await rig.run()
     await rig.retry()
     assert set(rig.bound()) == {"new-0", *survivors}
+
+
+async def test_a_single_preemptor_moves_only_the_pods_of_a_large_victim_that_matter():
+    size, rig = 30, GangRig(checked=False)
+    rig.group("old", size, **TOGETHER)
+    rig.put(*(machine(f"n{index}") for index in range(size)))
+    rig.put(*(pod.on(f"n{index}") for index, pod in enumerate(members("old", size))), plain("new", 9))
+    before = rig.state.nodes.log.end
+    rig.scheduler.schedule_next()
+    assert rig.state.nodes.log.end - before <= 4 * size
+    await rig.scheduler.settle()
+    assert not rig.bound()

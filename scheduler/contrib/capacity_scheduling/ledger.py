@@ -60,12 +60,13 @@ class Ledger:
         """Return the resources for which the usage of all quotas would exceed the sum of their minimums."""
         return above(self._total_min, self._total_used, wanted, every_used=True)
 
-    def demand(self, pod: PodInfo) -> Demand:
+    def demand(self, pod: PodInfo, requests: Amounts | None = None) -> Demand:
         """Add up the requests of a pod that has a quota, and those of competing nominated pods.
 
         These are the pods of its namespace with at least its priority, and those of other quotas that do not borrow.
+        `requests` replaces the pod's own, for example by those of its whole group.
         """
-        state, requests = self._state, requests_of(pod)
+        state, requests = self._state, requests_of(pod) if requests is None else requests
         if not len(state.nominations):
             return Demand(requests, requests, self._is_guaranteed(pod.namespace, requests))
         nominated: dict[str, Amounts] = {pod.namespace: dict(requests)}

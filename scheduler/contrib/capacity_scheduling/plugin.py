@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 from scheduler import sdk
 from scheduler.contrib.capacity_scheduling import explain
-from scheduler.contrib.capacity_scheduling.amounts import requests_of
+from scheduler.contrib.capacity_scheduling.amounts import Amounts, add, requests_of
 from scheduler.contrib.capacity_scheduling.ledger import Demand, Ledger
 from scheduler.contrib.capacity_scheduling.problems import Problems
 from scheduler.contrib.capacity_scheduling.quota import ELASTIC_QUOTAS
@@ -155,6 +155,19 @@ class CapacityScheduling(
             return bool(self._ledger.above_max(cycle.pod.namespace, wanted) or self._ledger.above_total(wanted))
 
         return bisect_left(range(len(pods)), True, key=is_too_many)
+
+    def group_check(self, cycle: sdk.Cycle, pods: Sequence[sdk.PodInfo]) -> Callable[[], bool]:
+        """Make both checks of PreFilter for the sum of the requests, which decides as the members' own checks do."""
+        total: Amounts = {}
+        for pod in pods:
+            add(total, requests_of(pod))
+
+        def admits() -> bool:
+            ledger = self._ledger
+            demand = ledger.demand(cycle.pod, total)
+            return not (ledger.above_max(cycle.pod.namespace, demand.in_quota) or ledger.above_total(demand.overall))
+
+        return admits
 
     # explanations
 
