@@ -87,11 +87,14 @@ class StateLock:
         With `slices_changes`, these changes and those that they pass to `call` form a backlog. The event loop runs
         between them, but no attempt does. Cancellation loses none of them.
         """
-        if self.held or not self.slices_changes:
+        if self.slices_changes and not self.held:
+            await self._start_backlog(partial(change, *args))
+        else:
             self.call(change, *args)
-            return
+
+    async def _start_backlog(self, change: Callable[[], object]) -> None:
         self.hold()
-        self.call(change, *args)
+        self.call(change)
         try:
             await self.run_exclusive(lambda: None)
         finally:
