@@ -30,6 +30,7 @@ COMMANDS: Final = (
     "shadow",
     "demo",
     "config",
+    "unreserve",
     "version",
     "completion",
     "help",
