@@ -456,7 +456,6 @@ rules:
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
-
 ---
 # Source: berth/templates/rbac.yaml
 # What `berth explain` and `berth pending` need: to read decisions, ...
@@ -474,7 +473,6 @@ metadata:
 rules:
   - nonResourceURLs: ["/explain/v1/*", /page]
     verbs: [get]
-
 ---
 # Source: berth/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -496,7 +494,6 @@ subjects:
   - kind: ServiceAccount
     name: berth
     namespace: kube-system
-
 ---
 # Source: berth/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -520,7 +517,6 @@ rules:
     resources: [leases]
     resourceNames: ["berth"]
     verbs: [get, update]
-
 ---
 # Source: berth/templates/rbac.yaml
 # ... and to find the leader and have its port forwarded.
@@ -572,7 +568,6 @@ subjects:
   - kind: ServiceAccount
     name: berth
     namespace: kube-system
-
 ---
 # Source: berth/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -595,7 +590,6 @@ subjects:
   - kind: ServiceAccount
     name: berth
     namespace: kube-system
-
 ---
 # Source: berth/templates/service.yaml
 apiVersion: v1
@@ -636,6 +630,9 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
     app.kubernetes.io/component: scheduler
     app.kubernetes.io/managed-by: Helm
+  annotations:
+    # An upgrade lifts the reservations of the names that it drops.
+    berth.dev/reserves-for: "[\"berth\"]"
 spec:
   replicas: 2
   revisionHistoryLimit: 3
@@ -684,6 +681,9 @@ spec:
       tolerations:
         - key: CriticalAddonsOnly
           operator: Exists
+        - effect: NoSchedule
+          key: status-taint.cluster-autoscaler.kubernetes.io/berth-reserved
+          operator: Exists
       containers:
         - name: berth
           image: "berth:0.1.0"
@@ -695,6 +695,8 @@ spec:
             - --logging-format=text
             - -v=2
             - --scheduler-profiles
+            - --max-reserved-nodes=50
+            - --reservation-timeout=5m
           ports:
             - name: https
               containerPort: 10259
@@ -779,7 +781,6 @@ spec:
           resources: [leases]
           verbs: [get, create, update]
           namespaces: ["kube-system"]
-
 ---
 # Source: berth/templates/flowschema.yaml
 # Other requests are queued like kube-scheduler's, fairly between namespaces. The precedence is just ahead of the
@@ -813,3 +814,79 @@ spec:
           verbs: ["*"]
           namespaces: ["*"]
           clusterScope: true
+
+---
+# Source: berth/templates/admissionpolicy.yaml
+# RBAC cannot limit a patch to one taint.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: "kube-system.berth"
+  labels:
+    helm.sh/chart: berth-0.1.0
+    app.kubernetes.io/name: berth
+    app.kubernetes.io/instance: berth
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/component: scheduler
+    app.kubernetes.io/managed-by: Helm
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [UPDATE]
+        resources: [nodes]
+  matchConditions:
+    - name: account
+      expression: request.userInfo.username == "system:serviceaccount:kube-system:berth"
+  variables:
+    # Each is a pair: before and after. As maps, they can be compared without naming their fields, so new fields are covered.
+    - name: metadata
+      expression: "[dyn(oldObject.metadata), dyn(object.metadata)]"
+    - name: spec
+      expression: "[dyn(oldObject.spec), dyn(object.spec)]"
+    - name: annotations
+      expression: "variables.metadata.map(m, has(m.annotations) ? m.annotations : dyn({}))"
+    - name: taints
+      expression: "variables.spec.map(s, has(s.taints) ? s.taints : dyn([]))"
+    - name: otherTaints
+      expression: >-
+        variables.taints.map(taints, taints.filter(t, !(
+        t.key == "status-taint.cluster-autoscaler.kubernetes.io/berth-reserved" && t.effect == "NoSchedule" &&
+        has(t.value) && t.value.split("_")[0] in ["berth"])))
+  validations:
+    - expression: variables.otherTaints[0] == variables.otherTaints[1]
+      message: Berth may change no taint other than the reservations of its own schedulers
+      reason: Forbidden
+    - expression: >-
+        variables.annotations.all(a, variables.annotations.all(b,
+        a.all(k, (k in b && a[k] == b[k]))))
+      message: Berth may not change a node's annotations; see the chart's value reservations.admissionPolicy
+      reason: Forbidden
+    - expression: >-
+        variables.metadata.all(a, variables.metadata.all(b,
+        a.all(k, k in ["annotations","managedFields"] || (k in b && a[k] == b[k]))))
+      message: Berth may not change a node's metadata; see the chart's value reservations.admissionPolicy
+      reason: Forbidden
+    - expression: >-
+        variables.spec.all(a, variables.spec.all(b,
+        a.all(k, k in ["taints"] || (k in b && a[k] == b[k]))))
+      message: Berth may not change a node's spec; see the chart's value reservations.admissionPolicy
+      reason: Forbidden
+---
+# Source: berth/templates/admissionpolicy.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: "kube-system.berth"
+  labels:
+    helm.sh/chart: berth-0.1.0
+    app.kubernetes.io/name: berth
+    app.kubernetes.io/instance: berth
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/component: scheduler
+    app.kubernetes.io/managed-by: Helm
+spec:
+  policyName: "kube-system.berth"
+  validationActions: [Deny]

@@ -173,6 +173,8 @@ def test_flags_are_rendered_from_values(helm: Helm) -> None:
         "--logging-format=text",
         "-v=2",
         "--scheduler-profiles",
+        "--max-reserved-nodes=50",
+        "--reservation-timeout=5m",
     ]
     assert container(helm.render(*EVERYTHING))["args"] == [
         "run",
@@ -182,6 +184,8 @@ def test_flags_are_rendered_from_values(helm: Helm) -> None:
         "-v=4",
         "--scheduler-profiles",
         "--annotate-decisions",
+        "--max-reserved-nodes=20",
+        "--reservation-timeout=1m30s",
         "--volcano-conf=/etc/berth/volcano-scheduler.conf",
         "--volcano-scheduler-name=berth-batch",
         "--volcano-operator=auto",
@@ -258,7 +262,7 @@ def test_the_dashboard_and_the_rules_ask_for_metrics_that_exist(helm: Helm) -> N
     known = {value.name for module in modules for value in vars(module).values() if isinstance(value, Spec)}
     for expression in expressions:
         for name in re.findall(r"([a-z_:]+)\{", expression):
-            if name != "up" and not name.startswith("process_") and name not in recorded:
+            if name != "up" and not name.startswith(("process_", "kube_node_")) and name not in recorded:
                 assert re.sub(r"_(bucket|sum|count)$", "", name) in known, expression
 
 
@@ -361,9 +365,10 @@ def test_the_cluster_role_reads_what_the_scheduler_watches_and_no_more(helm: Hel
     assert reads == {(resource.group, resource.plural) for resource in resources} | {(GROUP, PLURAL)}
 
 
-def test_the_cluster_role_writes_bindings_status_volumes_claims_events_and_reviews_and_no_more(helm: Helm) -> None:
+def test_the_cluster_role_writes_what_scheduling_needs_and_no_more(helm: Helm) -> None:
     role = one(helm.render(), "ClusterRole", "kube-system:berth")
     assert {permission for permission in allowed(role) if permission[2] not in READ} == {
+        ("", "nodes", "patch"),
         ("", "pods/binding", "create"),
         ("", "pods", "delete"),
         ("", "pods/status", "patch"),
@@ -402,7 +407,7 @@ def test_only_to_annotate_decisions_may_pods_be_patched(helm: Helm) -> None:
 
 def test_nobody_may_read_decisions_unless_named(helm: Helm) -> None:
     name = "kube-system:berth:explain"
-    bound = [o for o in helm.render() if o["kind"].endswith("Binding") and o["roleRef"]["name"] == name]
+    bound = [o for o in helm.render() if o["kind"].endswith("RoleBinding") and o["roleRef"]["name"] == name]
     assert bound == []
     objects = helm.render(
         "--set", "rbac.explain.subjects[0].kind=Group,rbac.explain.subjects[0].name=dev",

@@ -74,7 +74,7 @@ def monitoring_kinds(control_plane: ControlPlane) -> Iterator[None]:
 @pytest.mark.usefixtures("monitoring_kinds")
 @each_values_file
 def test_the_api_server_accepts_every_object(helm: Helm, values: list[str], control_plane: ControlPlane) -> None:
-    objects = helm.render(*values)
+    objects = helm.render(*values, "--set=reservations.cleanupJob=true")
     told = control_plane.kubectl(
         "apply", "--dry-run=server", "--validate=strict", "-f", "-", stdin=yaml.safe_dump_all(objects)
     )
@@ -104,7 +104,7 @@ def release(helm: Helm, control_plane: ControlPlane) -> Iterator[str]:
     assert "schedulerName: berth" in told
     assert rights() != before
     yield namespace
-    helm("uninstall", "berth", *target)
+    helm("uninstall", "berth", *target, "--no-hooks")  # there is no kubelet; test_uninstall.py runs the hook
     assert rights() == before
 
 
@@ -171,7 +171,11 @@ EVENTS, LEASES = ("events.k8s.io", "events"), ("coordination.k8s.io", "leases")
         ("create", ("", "pods"), "default", "", False),
         ("update", ("", "pods"), "default", "", False),
         ("delete", ("", "pods"), "default", "", True),  # preemption
-        ("patch", ("", "nodes"), "", "", False),
+        ("patch", ("", "nodes"), "", "", True),  # reservations; the admission policy limits it
+        ("update", ("", "nodes"), "", "", False),
+        ("delete", ("", "nodes"), "", "", False),
+        ("patch", ("", "nodes/status"), "", "", False),
+        ("watch", ("apps", "daemonsets"), "", "", True),
         ("watch", PROFILES, "", "", True),
         ("patch", (PROFILES[0], f"{PROFILES[1]}/status"), "", "any", True),
         ("patch", PROFILES, "", "any", False),

@@ -95,7 +95,8 @@ def test_role_has_the_rules_that_the_plugins_declare(
     file = written(tmp_path, conf)
     assert main(["config", "rbac", f"--volcano-conf={file}"]) == 0
     declared = yaml.safe_load(capsys.readouterr().out)["rbac"]["extraRules"]
-    renders = (helm.render(ENABLED), helm.render(ENABLED, f"--set-file=volcano.conf={file}"))
+    flags = (ENABLED, "--set=reservations.enabled=false")  # they patch nodes too
+    renders = (helm.render(*flags), helm.render(*flags, f"--set-file=volcano.conf={file}"))
     before, after = (one(items, "ClusterRole", "kube-system:berth") for items in renders)
     assert allowed(after) == allowed(before) | allowed({"rules": declared})
     assert {resource for _, resource, _ in allowed(after) - allowed(before)} == added

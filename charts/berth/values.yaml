@@ -61,6 +61,17 @@ schedulerPlugins:
   installCRDs: true
 # -- How long a bind may wait for another scheduler's fresh Pods that could take the same last room or devices. Empty: the default of --yield-timeout. "0" turns yielding off.
 yieldTimeout: ""
+reservations:
+  # -- Reserve nodes with a taint, so that other schedulers leave the room that Berth's Pods are owed. The schedulers then may patch Nodes.
+  enabled: true
+  # -- The largest share of the nodes that is reserved at a time, in percent.
+  maxNodesPercent: 50
+  # -- The longest time for which a reservation is held.
+  timeout: 5m
+  # -- Limit the schedulers' changes of Nodes to that taint: true, false, or auto (if rbac.create is on, except for Nodes that rbac.extraRules lets them change).
+  admissionPolicy: auto
+  # -- Lift reservations with a Job after an uninstall, or an upgrade that ends them: true, false, or auto (if rbac.create is on, and not in `helm template`).
+  cleanupJob: auto
 # -- Feature gates, by name.
 featureGates: {}
 # -- Further flags of `berth run`, without the leading dashes: value.
@@ -207,6 +218,7 @@ nodeSelector:
   kubernetes.io/os: linux
 # -- Empty: replicas prefer different hosts.
 affinity: {}
+# -- The chart adds a toleration of the reservation taint.
 tolerations:
   - key: CriticalAddonsOnly
     operator: Exists

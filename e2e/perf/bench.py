@@ -40,6 +40,7 @@ KUBE = f"{{kube}} --config {{config:{CONFIGURATIONS}/kube-scheduler-qps5000.yaml
 CHART_BERTH = (
     f"{shlex.quote(sys.executable)} -m e2e.perf.in_pod {{dir}}/account {{server}} {{token}} {{ca}} run "
     f"--config {{config:{CONFIGURATIONS}/berth-chart.yaml}} {LISTEN} --logging-format=text -v=2 --scheduler-profiles"
+    " --max-reserved-nodes=50 --reservation-timeout=5m"
 )
 CHART_KUBE = (
     f"{{kube}} --config {{config:{CONFIGURATIONS}/kube-scheduler-elected.yaml}} {LISTEN} -v=2 "

@@ -20,6 +20,10 @@ annotateDecisions:
 volcano:
   enabled: true
   schedulerName: berth-batch
+reservations:
+  maxNodesPercent: 20
+  timeout: 1m30s
+  admissionPolicy: true
 featureGates:
   NodeDeclaredFeatures: true
 extraArgs:

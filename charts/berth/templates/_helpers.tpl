@@ -228,6 +228,9 @@ increase({{ . }}[15m]) > 0 or ({{ . }} > 0 unless last_over_time({{ . }}[1h] off
 {{- if hasPrefix "volcano-" $flag }}
 {{- fail (printf "extraArgs.%s is set: use the volcano values instead, the roles depend on them." $flag) }}
 {{- end }}
+{{- if has $flag (list "max-reserved-nodes" "reservation-timeout") }}
+{{- fail (printf "extraArgs.%s is set: use the reservations values instead, the roles and alerts depend on them." $flag) }}
+{{- end }}
 {{- if or (has $flag (list "config" "secure-port" "logging-format" "v" "feature-gates" "scheduler-profiles" "annotate-decisions" "yield-timeout")) (hasPrefix "leader-elect" $flag) }}
 {{- fail (printf "extraArgs.%s is set: the chart gives this flag itself, from profiles and config, securePort, logging, featureGates, schedulerProfiles, annotateDecisions, yieldTimeout or leaderElection." $flag) }}
 {{- end }}

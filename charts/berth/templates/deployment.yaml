@@ -1,4 +1,5 @@
 {{- include "berth.validate" . }}
+{{- $reservations := include "berth.reservations" . | fromJson }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -6,6 +7,11 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "berth.labels" . | nindent 4 }}
+  {{- if $reservations.enabled }}
+  annotations:
+    # An upgrade lifts the reservations of the names that it drops.
+    berth.dev/reserves-for: {{ toJson $reservations.names | quote }}
+  {{- end }}
 spec:
   replicas: {{ .Values.replicaCount }}
   revisionHistoryLimit: {{ .Values.revisionHistoryLimit }}
@@ -70,10 +76,8 @@ spec:
                   matchLabels:
                     {{- include "berth.selectorLabels" . | nindent 20 }}
         {{- end }}
-      {{- with .Values.tolerations }}
       tolerations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+        {{- include "berth.tolerations" . | nindent 8 }}
       {{- with .Values.topologySpreadConstraints }}
       topologySpreadConstraints:
         {{- toYaml . | nindent 8 }}
@@ -101,6 +105,16 @@ spec:
             {{- /* As a string, because the number 0 would count as empty. */}}
             {{- with dig "yieldTimeout" "" .Values.AsMap | toString }}
             - --yield-timeout={{ . }}
+            {{- end }}
+            {{- if not $reservations.enabled }}
+            - --max-reserved-nodes=0
+            {{- else }}
+            {{- if hasKey $reservations "maxNodesPercent" }}
+            - --max-reserved-nodes={{ $reservations.maxNodesPercent }}
+            {{- end }}
+            {{- with $reservations.timeout }}
+            - --reservation-timeout={{ . }}
+            {{- end }}
             {{- end }}
             {{- $volcano := include "berth.volcano" . | fromJson }}
             {{- if $volcano.enabled }}

@@ -131,6 +131,29 @@ spec:
           annotations:
             summary: A node was given more Pods than its resources or ports allow.
             description: Another scheduler may have bound a Pod to the same room, and the kubelet may reject one of them. The Pod and the node have NodeOvercommitted events.
+        {{- $reservations := include "berth.reservations" . | fromJson }}
+        {{- $owners := include "berth.reservationOwners" $reservations.names | fromJsonArray | join "|" | replace "." "[.]" }}
+        {{- /* Helm has no function that parses a duration, but it can add one to a date. */}}
+        {{- $timeout := toDate "2006-01-02Z07" "1970-01-01Z" | mustDateModify (default "5m" $reservations.timeout) | unixEpoch }}
+        - alert: BerthReservationIsStuck
+          # From kube-state-metrics, because Berth may be down. Each holder has its own value, and so its own timer.
+          expr: max by (node, value) (kube_node_spec_taint{key="{{ include "berth.reservationKey" . }}", value=~"({{ $owners }})_.*"})
+          for: {{ add $timeout 600 }}s
+          labels:
+            severity: critical
+          annotations:
+            summary: A node's reservation has outlived its deadline.
+            description: |-
+              Release {{ .Release.Name }} has not lifted its taint from node {{ "{{ $labels.node }}" }}, so other schedulers place no Pods there. Start Berth again, or remove the reservations of all releases:
+              {{ printf "{{`%s`}}" (include "berth.unreserveLine" .) }}
+        - alert: BerthReservationsDenied
+          expr: max(berth_reservations_denied{ {{- $job -}} }) == 1
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: The API server does not let Berth reserve nodes.
+            description: Release {{ .Release.Name }} schedules without reservations, so another scheduler can take the room that it frees. Its log has the refusal. Check its permission to patch nodes, and admission policies and webhooks for nodes.
     {{- with .Values.prometheusRule.additionalGroups }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

@@ -70,10 +70,12 @@ rules:
     resources: [pods]
     verbs: [delete]
   {{- end }}
+  {{- if (include "berth.reservations" . | fromJson).enabled }}
   # The taint that reserves a node.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [patch]
+  {{- end }}
   {{- if (default dict .Values.featureGates).GenericWorkload }}
   # Gangs.
   - apiGroups: [scheduling.k8s.io]
@@ -140,7 +142,7 @@ rules:
     resources: [configmaps]
     resourceNames: [{{ get $share "deviceshare.KnownGeometriesCMName" | default "volcano-vgpu-device-config" | quote }}]
     verbs: [get, list, watch]
-  {{- if has (toString (get $share "deviceshare.NodeLockEnable")) $true }}
+  {{- if include "berth.locksNodes" . }}
   # The device plugin's lock is an annotation of the node.
   - apiGroups: [""]
     resources: [nodes]
