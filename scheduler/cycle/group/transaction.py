@@ -6,12 +6,15 @@ or hypothetical search therefore needs no cleanup, and nothing takes effect unti
 
 from __future__ import annotations
 
+import asyncio
+import sys
 from contextlib import ExitStack
 from functools import partial
-from typing import TYPE_CHECKING, Any, Self
+from typing import TYPE_CHECKING, Any, Final, Self
 
 import msgspec
 
+from scheduler.concurrency.suspension import checkpoint
 from scheduler.framework.group import Operation, OperationKind, Participant
 from scheduler.framework.runtime.reserve_permit import run_reserve, run_unreserve
 
@@ -25,6 +28,9 @@ if TYPE_CHECKING:
     from scheduler.framework.interface import ReservePlugin
     from scheduler.framework.runtime.profile import Profile
     from scheduler.framework.status import Status
+
+_UNINTERRUPTED: Final = 256
+"""Operations that are undone between two checkpoints."""
 
 
 class Commit(msgspec.Struct, frozen=True):
@@ -97,10 +103,20 @@ class Workspace:
         self._undo[operation] = undo
 
     def revert(self, operations: Sequence[Operation]) -> None:
-        """Undo operations in reverse order. An exception from a participant is raised after all are undone."""
-        errors = []
-        for operation in reversed(operations):
-            errors += _revert(operation, self.participants, self._undo.pop(operation))
+        """Undo operations in reverse order. An exception from a participant is raised after all are undone.
+
+        Many operations let the event loop run in between, unless the search has failed or is cancelled.
+        """
+        errors, left, may_yield = [], list(operations), sys.exception() is None
+        try:
+            while left:
+                operation = left.pop()
+                errors += _revert(operation, self.participants, self._undo.pop(operation))
+                if may_yield and left and not len(left) % _UNINTERRUPTED:
+                    checkpoint()
+        except asyncio.CancelledError:
+            self.revert(left)
+            raise
         if errors:
             raise errors[0]
 

@@ -7,8 +7,6 @@ from typing import TYPE_CHECKING
 import numpy as np
 from msgspec.structs import replace
 
-from scheduler.cache.labels import ABSENT
-from scheduler.framework import names
 from scheduler.volcano.actions.screen import Room, needs_of
 from scheduler.volcano.model.job import requests_of
 from scheduler.volcano.model.resource import EMPTY, Resource
@@ -22,7 +20,6 @@ if TYPE_CHECKING:
     from scheduler.volcano.model.job import Job
     from scheduler.volcano.model.subgroups import SubGroup
     from scheduler.volcano.model.task import Task
-    from scheduler.volcano.nodes.fit import Mask
     from scheduler.volcano.session.session import Session
     from scheduler.volcano.topology.network import Network
     from scheduler.volcano.topology.usage import Amounts
@@ -90,7 +87,7 @@ class DomainChoice:
         for need in (needs := needs_of(tasks)):
             slots = self._room.per_node(need)
             if len(needs) == 1:
-                slots = np.where(self._takes_one(tasks), np.minimum(slots, 1), slots)
+                slots = np.where(self._room.takes_one(tasks), np.minimum(slots, 1), slots)
             most += np.minimum(self._tree.total(slots), self._room.count(job, need) if job else need.count)
         return most
 
@@ -110,16 +107,3 @@ class DomainChoice:
             return scores, np.zeros_like(scores)
         counts = self._tree.total(np.bincount(placed, minlength=len(self._tree.cells)))
         return scores, counts / len(tasks) * network.domain_scale
-
-    def _takes_one(self, replicas: Sequence[Task]) -> Mask | bool:
-        """Return the nodes on which a host port or anti-affinity keeps any two of the replicas apart."""
-        nodes, pod = self._session.nodes, replicas[0].pod
-        if pod.usage.ports and names.NODE_PORTS in nodes.profile.plugins:
-            return True
-        for term in pod.shape.terms.required_anti if names.INTER_POD_AFFINITY in nodes.profile.plugins else ():
-            if pod.namespace in term.namespaces and all(
-                term.selector.matches(t.pod.shape.pod.metadata.labels) for t in replicas
-            ):
-                labeled: Mask = nodes.table.labels(term.topology_key).ids[: nodes.table.size] != ABSENT
-                return labeled
-        return False

@@ -24,6 +24,8 @@ if TYPE_CHECKING:
     from scheduler.volcano.session.session import Session
 
 NEVER: Final = "Never"
+MAX_FORGOTTEN: Final = 20_000
+"""How many times in all a job's turn looks again at a node that lacked victims before its last placement."""
 _NO_PREEMPTION: Final = Hold(
     "a group with a network topology does not preempt, unless the conf has the action gangpreempt",
     limit="preempt",
@@ -80,6 +82,7 @@ class VictimPool:
         self._session, self._statuses, self._select = session, statuses, select
         self._by_row: dict[int, list[Task]] = {}
         self._hopeless: dict[object, Mask] = {}
+        self._forgotten = 0
         for task in evictable_tasks(session, jobs, statuses):
             self._by_row.setdefault(session.state.nodes.rows[task.node], []).append(task)
         for tasks in self._by_row.values():
@@ -93,6 +96,17 @@ class VictimPool:
     def invalidate(self) -> None:
         """Forget the remembered nodes, after placements or evictions have changed."""
         self._hopeless.clear()
+        self._forgotten = 0
+
+    def note_placement(self) -> None:
+        """Like `invalidate`, after one more task was placed, unless that has become expensive.
+
+        A placement practically never helps on a node that lacked victims. Looking at all of them again for each member
+        of a large job would cost members times nodes.
+        """
+        if self._forgotten < MAX_FORGOTTEN:
+            self._forgotten += sum(np.count_nonzero(rows) for rows in self._hopeless.values())
+            self._hopeless.clear()
 
     def hopeless(self, task: Task) -> Mask:
         """Return the nodes known to lack enough victims for tasks that the plugins cannot tell from this one."""
@@ -151,7 +165,7 @@ def evict_for(session: Session, job: Job, pool: VictimPool, place: Callable[[Sta
                 break
             if (inputs := _search_inputs(session, task)) not in failed and place(statement, task):
                 placed = True
-                pool.invalidate()
+                pool.note_placement()
                 failed.clear()
             else:
                 failed.add(inputs)

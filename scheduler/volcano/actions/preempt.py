@@ -85,7 +85,7 @@ class _Preemption:
                 if not self.place(pool, statement, task):
                     return
                 statement.commit()
-                pool.invalidate()
+                pool.note_placement()
 
     def place(self, pool: VictimPool, statement: Statement, task: Task) -> bool:
         """Pipeline a task on the best-scoring node where evictions make room, and return whether there is one."""

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
+from scheduler.cache.labels import ABSENT
 from scheduler.framework import names
 from scheduler.volcano.actions.replicas import replica_key
 from scheduler.volcano.actions.search import NodeSearch
@@ -133,3 +134,16 @@ class Room:
             slots = nodes.slots(pod)
             self._per_node = key, slots * self.nodes(need) if slots.any() else slots
         return self._per_node[1]
+
+    def takes_one(self, replicas: Sequence[Task]) -> Mask | bool:
+        """Return the nodes on which a host port or anti-affinity keeps any two of the replicas apart."""
+        nodes, pod = self._session.nodes, replicas[0].pod
+        if pod.usage.ports and names.NODE_PORTS in nodes.profile.plugins:
+            return True
+        for term in pod.shape.terms.required_anti if names.INTER_POD_AFFINITY in nodes.profile.plugins else ():
+            if pod.namespace in term.namespaces and all(
+                term.selector.matches(t.pod.shape.pod.metadata.labels) for t in replicas
+            ):
+                labeled: Mask = nodes.table.labels(term.topology_key).ids[: nodes.table.size] != ABSENT
+                return labeled
+        return False

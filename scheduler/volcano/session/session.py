@@ -207,9 +207,9 @@ class Session:
         """Count work on the choice of a job's domains."""
         self.result.trials[job.key] = self.result.trials.get(job.key, 0) + trials
 
-    def is_exhausted(self, job: Job) -> bool:
-        """Return whether a job's search through domains has to stop, and record that."""
-        limit = MAX_TRIALS + TRIALS_PER_TASK * len(job.tasks)
+    def is_exhausted(self, job: Job, extra: int = 0) -> bool:
+        """Return whether a job's search through domains has to stop, and record that. `extra` raises the limit."""
+        limit = MAX_TRIALS + TRIALS_PER_TASK * len(job.tasks) + extra
         if self.result.trials.get(job.key, 0) < limit:
             return False
         message = f"the search stopped after {limit} trials, so there may be room that it did not find"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple, Self
 
+from scheduler.concurrency.suspension import checkpoint
 from scheduler.framework.group import OperationKind, Participant
 from scheduler.volcano.model.result import Eviction
 from scheduler.volcano.model.task import TaskStatus
@@ -122,6 +123,7 @@ class Statement:
 
     def evict(self, victim: Task, reason: str) -> None:
         """Evict a bound task."""
+        checkpoint()
         self._transaction.evict(victim.pod, reason)
 
     def steps(self) -> list[Step]:
