@@ -13,7 +13,7 @@ from scheduler.app.debugger import debugger_of
 from scheduler.app.explain_backend import LiveDecisions
 from scheduler.app.fence import FencedDispatcher
 from scheduler.app.leadership import Leadership
-from scheduler.app.neighbors import isolate_tenants, share_nodes
+from scheduler.app.neighbors import isolate_tenants, reserve_nodes, share_nodes
 from scheduler.app.operators import Operators
 from scheduler.app.pacing import Pacer
 from scheduler.app.periodic import freeze_heap, start_periodic_tasks
@@ -120,7 +120,7 @@ class SchedulerService:
             self._polls = start_polls(scheduler, transport.objects, self._supervisor)
             self._handlers = connect(scheduler, informers)
             writer.bind_obstacle = scheduler.binding_cycle.check.before_request
-            share_nodes(scheduler, self._handlers, informers.informer(kinds.PODS), self._settings.yield_timeout)
+            self._share_cluster(scheduler, self._handlers, informers)
             resources = PodResources(scheduler)
             informers.informer(kinds.PODS).add_handler(scheduler.lock.deferring(resources.pod))
             self._debugger = lambda: debugger_of(scheduler, informers, resources)
@@ -224,6 +224,13 @@ class SchedulerService:
             extender.fence(lambda: fence.is_open)
         recording.watch(scheduler)
         return scheduler
+
+    def _share_cluster(self, scheduler: Scheduler, handlers: EventHandlers, informers: Informers) -> None:
+        settings, nodes = self._settings, informers.informer(kinds.NODES)
+        yielding = share_nodes(scheduler, handlers, informers.informer(kinds.PODS), settings.yield_timeout)
+        self._reservations = reserve_nodes(
+            scheduler, yielding, nodes, percent=settings.max_reserved_nodes, timeout=settings.reservation_timeout
+        )
 
     def _informers(self, transport: Transport) -> Informers:
         repairs = self._metrics.cache_repairs
@@ -339,6 +346,7 @@ class SchedulerService:
         recording.start(self._supervisor)
         await self._polls.ready()
         log.info("Scheduling pods of %s", ", ".join(scheduler.profiles))
+        self._supervisor.start(self._reservations.run(), "reservations", may_end=True)
         self._supervisor.start(scheduler.run(), "scheduling", may_end=True)
 
     def _end(self, why: ExitReason) -> None:

@@ -57,7 +57,8 @@ async def shut_down(
 ) -> None:
     """Stop scheduling, give in-flight binds `grace` seconds, release the lease, and stop everything else.
 
-    Events, pod conditions and the `backlog` get a few more seconds, and the rest of them is left to the next leader.
+    Events, pod conditions, the removal of reservations and the `backlog` get a few more seconds, and the rest of them
+    is left to the next leader.
     Waiting ends as soon as writes are futile: `fence` is closed, as it is after a lost lease, or the API server denies
     access to the lease, as it does after an uninstall. The lease is left to expire if a write may still take effect,
     because the next leader would decide without knowing of it.
@@ -67,9 +68,7 @@ async def shut_down(
         return (fence is None or fence.is_open) and not (leadership is not None and leadership.denial)
 
     led = fence is None or fence.is_open
-    scheduler.stop()
-    for waiting in scheduler.waiting:
-        waiting.reject("", "the scheduler is stopping")
+    _stop_scheduling(scheduler)
     unfinished = await _settle(scheduler, grace, may_write)
     if unfinished and may_write():
         log.error("%d evictions or binding cycles did not end within %g s", unfinished, grace)
@@ -83,13 +82,15 @@ async def shut_down(
     flushing: list[asyncio.Task[object]] = [
         asyncio.create_task(writer.drain(_DRAIN_TIME + _QUIET_TIME if flushes else 0.0), name="writer: drain")
     ]
+    lifting = asyncio.create_task(_lift_reservations(scheduler, may_write=flushes), name="reservations: lift")
     if backlog is not None and flushes:
         flushing.append(asyncio.create_task(backlog.wait(), name="backlog: wait"))
-    interrupted = not await _wait_while(may_write if flushes else lambda: True, flushing, _DRAIN_TIME)
+    interrupted = not await _wait_while(may_write if flushes else lambda: True, [*flushing, lifting], _DRAIN_TIME)
     quiet = True
     if fence is not None:
         fence.close()
         quiet = await fence.wait_until_quiet(_QUIET_TIME if led else 0.0)
+    await stop_task(lifting)
     if interrupted:
         await stop_task(flushing.pop(0))
         await writer.drain(0.0)  # drops the queued writes
@@ -102,6 +103,19 @@ async def shut_down(
         elif led:
             log.warning("the lease is left to expire, because %s", leadership.denial or "a write may still take effect")
     await asyncio.gather(*flushing, *closing)
+
+
+def _stop_scheduling(scheduler: Scheduler) -> None:
+    scheduler.stop()
+    if scheduler.reservations is not None:
+        scheduler.reservations.stop()
+    for waiting in scheduler.waiting:
+        waiting.reject("", "the scheduler is stopping")
+
+
+async def _lift_reservations(scheduler: Scheduler, *, may_write: bool) -> None:
+    if scheduler.reservations is not None:
+        await scheduler.reservations.close(lift=may_write)
 
 
 async def _settle(scheduler: Scheduler, grace: float, may_write: Callable[[], bool]) -> int:

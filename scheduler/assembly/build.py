@@ -8,6 +8,7 @@ import time
 from functools import partial
 from typing import TYPE_CHECKING, cast
 
+from scheduler.api.reservation import without_reservation
 from scheduler.assembly.declarations import STANDARD, active_profiles, polls_of
 from scheduler.assembly.profiles import build_profiles
 from scheduler.assembly.watches import Watches
@@ -26,8 +27,9 @@ from scheduler.metrics.scheduler_metrics import SchedulerMetrics
 from scheduler.queue.queue import SchedulingQueue
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
+    from collections.abc import Callable, Mapping, Sequence
 
+    from scheduler.cache.pods import PodInfo
     from scheduler.client.interface import Source, Writer
     from scheduler.client.polling import Polls
     from scheduler.client.supervise import Supervisor
@@ -85,6 +87,10 @@ def assemble(
                 queue.update(entry.pod, entry.pod, ())
                 state.nominations.add(entry.pod, nominated)
 
+    async def before_evicting(preemptor: PodInfo, victims: Sequence[PodInfo]) -> str:
+        reservations = scheduler.reservations
+        return "" if reservations is None else await reservations.before_evicting(preemptor, victims)
+
     pod_index = PodIndex()
     host = hostname or socket.gethostname()
     names = [profile.scheduler_name for profile in config.profiles]
@@ -114,6 +120,7 @@ def assemble(
         pod_index=pod_index,
         reorder=reorder,
         keep_alive=lambda: scheduler.lock.renew(),
+        before_evicting=before_evicting,
         clock=clock,
     )
     profiles = build_profiles(config, registry, handle, source=source)
@@ -194,7 +201,7 @@ def connect(scheduler: Scheduler, source: Source, handlers: EventHandlers | None
     deferring = scheduler.lock.deferring
     check = scheduler.binding_cycle.check  # Its handlers come first, and are never deferred.
     nodes = source.informer(kinds.NODES, keep=KeepPolicy.INDEX)
-    nodes.add_handler(check.node_event)
+    nodes.add_handler(lambda old, new: check.node_event(old, new and without_reservation(new, scheduler.recorders)))
     nodes.add_handler(deferring(handlers.node))
     source.informer(kinds.NAMESPACES, keep=KeepPolicy.INDEX).add_handler(deferring(handlers.namespace))
     Watches(scheduler, source, handlers).start()

@@ -11,7 +11,13 @@ from scheduler.config.bursts import EVENT_DELAY, INTERVAL
 from scheduler.config.load import load_config
 from scheduler.config.options import apply_flags
 from scheduler.config.recording import BYTES, RECORDS
-from scheduler.config.timeouts import RECONCILE_PERIOD, STALL_TIMEOUT, YIELD_TIMEOUT
+from scheduler.config.timeouts import (
+    MAX_RESERVED_NODES,
+    RECONCILE_PERIOD,
+    RESERVATION_TIMEOUT,
+    STALL_TIMEOUT,
+    YIELD_TIMEOUT,
+)
 
 if TYPE_CHECKING:
     import argparse
@@ -40,6 +46,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     - `volcano`: the Volcano profile, if enabled.
     - `context`: the kubeconfig context, or "" for the current one.
     - `yield_timeout`: the seconds that a pod may wait for other schedulers before its bind, or 0 for none.
+    - `max_reserved_nodes`: the percentage of the nodes that may be reserved against other schedulers, or 0 for none.
+    - `reservation_timeout`: the seconds after which a reservation ends.
     """
 
     config: KubeSchedulerConfiguration
@@ -62,6 +70,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     volcano: VolcanoSettings | None = None
     context: str = ""
     yield_timeout: float = YIELD_TIMEOUT
+    max_reserved_nodes: int = MAX_RESERVED_NODES
+    reservation_timeout: float = RESERVATION_TIMEOUT
 
 
 def read_settings(

@@ -14,7 +14,13 @@ from scheduler.config.bursts import BUSY, EVENT_DELAY, INTERVAL, LONGEST, ROUND
 from scheduler.config.features import parse_bool
 from scheduler.config.flags import add_scheduler_flags, go_bool, ineffective, seconds
 from scheduler.config.recording import BYTES, RECORDS
-from scheduler.config.timeouts import RECONCILE_PERIOD, STALL_TIMEOUT, YIELD_TIMEOUT
+from scheduler.config.timeouts import (
+    MAX_RESERVED_NODES,
+    RECONCILE_PERIOD,
+    RESERVATION_TIMEOUT,
+    STALL_TIMEOUT,
+    YIELD_TIMEOUT,
+)
 from scheduler.config.volcano.flags import add_volcano_flags
 
 if TYPE_CHECKING:
@@ -130,6 +136,21 @@ def add_parser(subparsers: SubParsers) -> None:
         f"devices; 0 disables yielding (default {YIELD_TIMEOUT:g}s)",
     )
     own.add_argument(
+        "--max-reserved-nodes",
+        type=_percentage,
+        default=MAX_RESERVED_NODES,
+        metavar="PERCENT",
+        help="the share of the nodes that may be tainted at once, to keep other schedulers out of the capacity that "
+        f"Berth's pods wait for; 0 disables reservations (default {MAX_RESERVED_NODES})",
+    )
+    own.add_argument(
+        "--reservation-timeout",
+        type=_timeout,
+        default=RESERVATION_TIMEOUT,
+        metavar="VALUE",
+        help=f"how long a node stays reserved for a pod or gang that is not bound (default {RESERVATION_TIMEOUT:g}s)",
+    )
+    own.add_argument(
         "--cache-reconcile-period",
         type=_delay,
         default=RECONCILE_PERIOD,
@@ -223,6 +244,8 @@ def _settings(namespace: argparse.Namespace) -> Settings:
         grace=namespace.shutdown_grace_period,
         stall_timeout=namespace.stall_timeout,
         yield_timeout=namespace.yield_timeout,
+        max_reserved_nodes=namespace.max_reserved_nodes,
+        reservation_timeout=namespace.reservation_timeout,
         reconcile_period=namespace.cache_reconcile_period,
         burst_interval=namespace.burst_interval,
         burst_event_delay=namespace.burst_event_delay,
@@ -255,6 +278,22 @@ def _delay(text: str) -> float:
     if delay < 0:
         raise argparse.ArgumentTypeError(f"invalid delay {text!r}: it is negative")
     return delay
+
+
+def _timeout(text: str) -> float:
+    """Parse a positive duration into seconds. Raises argparse.ArgumentTypeError."""
+    timeout = seconds(text)
+    if timeout <= 0:
+        raise argparse.ArgumentTypeError(f"invalid timeout {text!r}: it must be positive")
+    return timeout
+
+
+def _percentage(text: str) -> int:
+    """Parse a whole percentage, with or without its sign. Raises argparse.ArgumentTypeError."""
+    digits = text.removesuffix("%")
+    if not (digits.isascii() and digits.isdigit() and int(digits) <= 100):
+        raise argparse.ArgumentTypeError(f"invalid percentage {text!r}: it must be a whole number from 0 to 100")
+    return int(digits)
 
 
 def _milliseconds(span: float) -> str:

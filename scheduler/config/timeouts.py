@@ -10,3 +10,7 @@ RECONCILE_PERIOD: Final = 300.0
 """Seconds between two comparisons of the cache with the API server."""
 YIELD_TIMEOUT: Final = 10.0
 """Seconds that a pod waits in total for other schedulers' pods that could take its room."""
+RESERVATION_TIMEOUT: Final = 300.0
+"""Seconds for which a node stays reserved for a pod or gang that is not bound."""
+MAX_RESERVED_NODES: Final = 50
+"""The percentage of the nodes that may be reserved at once."""

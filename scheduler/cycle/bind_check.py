@@ -12,9 +12,10 @@ from scheduler.cycle.recheck import lost_devices, lost_node, planned_devices
 from scheduler.framework.trace import YIELD
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Callable, Mapping
 
     from scheduler.api.objects import Node, Pod
+    from scheduler.cache.pods import PodInfo
     from scheduler.cache.state import ClusterState
     from scheduler.concurrency.state_lock import StateLock
     from scheduler.cycle.attempt import Attempt
@@ -27,6 +28,7 @@ BIND_ANNOTATIONS: Final = "bind annotations"
 
 _POSTPONED: Final = "the bind is postponed until its node has been checked again"
 _STOPPING: Final = "the scheduler is stopping"
+_ANNOUNCE_AFTER: Final = 0.1
 _POLL: Final = 0.005
 _POLL_PER_UNIT: Final = 0.0005
 """Seconds between two looks at the rivals. The interval grows with the number of waiters, to bound their CPU time."""
@@ -44,14 +46,16 @@ class BindCheck:
         self._metrics = metrics
         self.binds = InFlightBinds(state, lock)
         self.yielding: Yielding | None = None
+        self.announce: Callable[[PodInfo, str], None] = lambda _pod, _rival: None
+        """Publishes that a pod yields to a scheduler, which tells another Berth release that it may go first."""
         self._waiting = 0
         self._stopping = False
 
     def node_event(self, old: Node | None, new: Node | None) -> None:
         """Handle an informer's event at once, before the cluster state does."""
-        name = (new or old).metadata.name  # type: ignore[union-attr]
-        if self.binds.node_event(name, new) and self.yielding is not None:
-            self.yielding.rivals.room_freed(name)
+        name, nodes = (new or old).metadata.name, self._state.nodes  # type: ignore[union-attr]
+        if self.binds.node_event(name, new) and self.yielding is not None and new is not None:
+            self.yielding.node_changed(nodes.node(nodes.rows[name]) if name in nodes else None, new)
 
     def pod_event(self, old: Pod | None, new: Pod | None) -> None:
         """Handle an informer's event at once, before the cluster state does."""
@@ -153,7 +157,7 @@ class BindCheck:
     def _rival(self, unit: Unit, waited: float) -> str:
         """Return a scheduler that any member should wait for, or ""."""
         yielding = self.yielding
-        if yielding is None or yielding.rivals.idle or unit.started:
+        if yielding is None or yielding.idle or unit.started:
             return ""
         if unit.version != yielding.rivals.version:
             unit.version, unit.unchecked = yielding.rivals.version, list(unit.members.values())
@@ -191,17 +195,28 @@ class BindCheck:
         if self.yielding is None or not (rival := self._rival(unit, 0.0)):
             return None
         clock, began = self.yielding.clock, time.perf_counter()
-        start = clock()
+        start, announced = clock(), False
         while rival and not self._stopping and not unit.failure:
             unit.rival = rival
             await asyncio.sleep(max(_POLL, _POLL_PER_UNIT * self._waiting))
-            rival = self._rival(unit, clock() - start)
+            rival = self._rival(unit, waited := clock() - start)
+            if rival and not announced and waited >= _ANNOUNCE_AFTER:
+                announced = self._announce(unit, waited)
         if rival and not unit.failure:
             unit.failure = _STOPPING
         for bind in unit.members.values():
             if (trace := bind.attempt.cycle.trace) is not None:
                 trace.step(YIELD, time.perf_counter() - began, plugin=unit.rival)
         return clock() - start
+
+    def _announce(self, unit: Unit, waited: float) -> bool:
+        """Publish that the members yield, if a rival may be waiting for them in turn. Return whether that was done."""
+        assert self.yielding is not None
+        attempts = [bind.attempt for bind in unit.members.values()]
+        if mutual := bool(attempts) and self.yielding.may_face_berth(attempts[0].node, waited):
+            for attempt in attempts:
+                self.announce(attempt.placed, unit.rival)
+        return mutual
 
     async def _check_all(self, unit: Unit) -> None:
         self._check_nodes(unit)

@@ -80,6 +80,7 @@ class BindingCycle:
         self._bind_clears_nomination = bind_clears_nomination
         self._lock = lock or StateLock()
         self.check = BindCheck(state, self._lock, metrics)
+        self.check.announce = failures.report_yielding
         if hasattr(writer, "bind_annotations"):  # A writer from outside Berth may predate it.
             writer.bind_annotations = self.check.annotations
         self._state = state

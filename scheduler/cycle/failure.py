@@ -9,9 +9,11 @@ from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from scheduler.api.objects import PodCondition
+from scheduler.api.times import format_time
 from scheduler.client.events import truncate_note
 from scheduler.cycle import outcome
 from scheduler.cycle.outcome import Failure
+from scheduler.cycle.rivals.pending import YIELDING
 from scheduler.framework.runtime.post_filter import run_post_filters
 from scheduler.framework.status import Code
 
@@ -111,6 +113,19 @@ class FailureHandler:
     def clear_nomination(self, pod: PodInfo) -> None:
         """Clear the nominated node in a pod's status."""
         self._writer.patch_pod_status(pod.namespace, pod.name, pod.uid, nominated_node_name="")
+
+    def report_yielding(self, pod: PodInfo, rival: str) -> None:
+        """Set the condition of a pod whose bind waits for another scheduler. The bind or a failure replaces it."""
+        old = pod.scheduled_condition
+        condition = PodCondition(
+            type=_SCHEDULED,
+            status="False",
+            reason=YIELDING,
+            message=f"the bind waits for pending pods of {rival}, which could take the same room",
+            observed_generation=pod.generation,
+            last_transition_time=(old.last_transition_time if old else None) or format_time(int(time.time())),
+        )
+        self._writer.patch_pod_status(pod.namespace, pod.name, pod.uid, conditions=[condition])
 
     def warn(self, profile: Profile, pod: PodInfo, note: str, *, version: str | None = None) -> None:
         """Record a FailedScheduling event, truncating the note to the API's limit.

@@ -52,6 +52,20 @@ class GroupScheduler(Protocol):
         del pod
         return False
 
+    def group_name(self, pod: PodInfo) -> str:
+        """Return the name of the pod's PodGroup of this kind, or ""."""
+        del pod
+        return ""
+
+    def missing_members(self, pod: PodInfo) -> int:
+        """Return how many members of a pending pod's group need room at once, or 0 if it waits for something else."""
+        del pod
+        return 0
+
+    def own_profile(self) -> Profile | None:
+        """Return the profile that places its pods, or None if those are the scheduler's ordinary profiles."""
+        return None
+
     def schedule(self, queued: QueuedPod) -> None:
         """Run the attempt of a popped group."""
         del queued

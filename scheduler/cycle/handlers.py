@@ -6,6 +6,7 @@ import time
 from typing import TYPE_CHECKING, Any
 
 from scheduler.api.conditions import is_terminal
+from scheduler.api.reservation import without_reservation
 from scheduler.api.unreadable import require_complete
 from scheduler.cache.nodes import allocatable_amounts
 from scheduler.cycle.cluster_events import (
@@ -55,7 +56,10 @@ class EventHandlers:
     # nodes
 
     def node(self, _old: Node | None, new: Node | None) -> None:
-        """Handle a node add, update or delete. The previous version comes from the cluster state."""
+        """Handle a node add, update or delete. The previous version comes from the cluster state.
+
+        The scheduler's own reservation taint is meant for others, so the state never has it.
+        """
         start = time.perf_counter()
         name = (new or _old).metadata.name  # type: ignore[union-attr]
         row = self._state.nodes.rows.get(name)
@@ -67,6 +71,7 @@ class EventHandlers:
                 self._state.remove_node(name)
                 self._observe_duration(NODE_DELETE, start)
             return
+        new = without_reservation(new, self._scheduler.recorders)
         try:
             require_complete(new.metadata)
             allocatable_amounts(new)

@@ -12,7 +12,7 @@ from scheduler.cache.nodes import NodeView
 from scheduler.devices.conflicts import find_conflict
 from scheduler.devices.state import devices_of
 from scheduler.framework.cycle import Cycle
-from scheduler.framework.interface import PreFilterPlugin, ReservePlugin
+from scheduler.framework.interface import FilterPlugin, PreFilterPlugin, ReservePlugin
 from scheduler.framework.names import DYNAMIC_RESOURCES, POD_TOPOLOGY_SPREAD
 from scheduler.framework.status import Code, Status
 
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
     from scheduler.api.devices import AllocationResult
     from scheduler.cache.pods import PodInfo
-    from scheduler.framework.interface import FilterPlugin
+    from scheduler.framework.interface import Plugin
     from scheduler.framework.runtime.profile import Profile
     from scheduler.plugins.dynamic_resources import DynamicResources
 
@@ -60,7 +60,7 @@ def recheck(profile: Profile, decided: Cycle, *, before_bind: bool = False, with
         for plugin in profile.filter:
             if before_bind and (plugin.out_of_tree or plugin.name == POD_TOPOLOGY_SPREAD):
                 continue
-            if _is_rechecked(plugin) and (status := _rejection(plugin, cycle, node)) is not None:
+            if _is_rechecked(plugin) and (status := rejection(plugin, cycle, node)) is not None:
                 return status.message
     return ""
 
@@ -101,9 +101,12 @@ def _is_rechecked(plugin: FilterPlugin) -> bool:
     return not plugin.out_of_tree and not isinstance(plugin, ReservePlugin)
 
 
-def _rejection(plugin: FilterPlugin, cycle: Cycle, node: NodeView) -> Status | None:
+def rejection(plugin: Plugin, cycle: Cycle, node: NodeView) -> Status | None:
+    """Run one plugin's PreFilter and Filter for a single node, without caches. Return None if the pod passes."""
     result = plugin.pre_filter(cycle) if isinstance(plugin, PreFilterPlugin) else None
     if isinstance(result, Status):
         return None if result.code is Code.SKIP else result
+    if not isinstance(plugin, FilterPlugin):
+        return None
     codes = plugin.filter(cycle, node)
     return plugin.status(cycle, int(codes[0])) if codes is not None and codes[0] else None

@@ -38,6 +38,7 @@ if TYPE_CHECKING:
     from scheduler.client.events import EventRecorder
     from scheduler.client.extender.interface import Extender
     from scheduler.client.interface import Writer
+    from scheduler.cycle.reserver import Reserver
     from scheduler.framework.handle import Handle
     from scheduler.framework.runtime.profile import Profile
     from scheduler.metrics.scheduler_metrics import SchedulerMetrics
@@ -136,6 +137,7 @@ class Scheduler:
         """By profile name, why its attempts fail: a kind that one of its plugins requires is not synced."""
         self.handle: Handle | None = None
         """The handle that the plugins were built with, for building further profiles."""
+        self.reservations: Reserver | None = None
         self.on_tried: Callable[[int], None] | None = None
         """Called after each time slice with its number of attempts."""
         self.shadows: dict[str, ShadowHook] = {}

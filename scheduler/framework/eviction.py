@@ -14,6 +14,8 @@ from scheduler.api.times import format_time
 from scheduler.client.errors import ApiError, ConnectError, TransportError
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from scheduler.cache.pods import PodInfo
     from scheduler.framework.handle import Handle
 
@@ -64,6 +66,25 @@ class EvictionError(Exception):
             if admission := _ADMISSION.search(self._text):
                 cause += f" ({admission[0]})"
         return f"evicting a pod of another namespace failed: {cause[:_MAX_CAUSE]}"
+
+
+class NotReservedError(EvictionError):
+    """No eviction was attempted, because the room could not be kept from other schedulers. `reason` says why."""
+
+    def __init__(self, victim: PodInfo, reason: str) -> None:
+        super().__init__(victim, RuntimeError(reason))
+        self.args = (f"no pod was evicted, because {reason}",)
+
+    def shown_in(self, namespace: str) -> str:
+        """Return the message, which says nothing about the victim."""
+        del namespace
+        return str(self)
+
+
+async def reserve_room(handle: Handle, preemptor: PodInfo, victims: Sequence[PodInfo]) -> None:
+    """Wait until no other scheduler can take the room that these evictions free. Raises NotReservedError."""
+    if victims and (reason := await handle.before_evicting(preemptor, victims)):
+        raise NotReservedError(victims[0], reason)
 
 
 async def evict(handle: Handle, victim: PodInfo, mark: PodCondition | None, *, after_status_of: str = "") -> bool:

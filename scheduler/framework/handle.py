@@ -5,7 +5,7 @@ from __future__ import annotations
 import random
 import time
 import weakref
-from collections.abc import Callable, Coroutine, Mapping
+from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 import msgspec
@@ -18,10 +18,9 @@ from scheduler.framework.watched import Declarations, Watched
 from scheduler.metrics.scheduler_metrics import SchedulerMetrics
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
-
     from scheduler.api.kinds import Kind
     from scheduler.api.objects import ObjectReference, PersistentVolume, PersistentVolumeClaim, PodCondition
+    from scheduler.cache.pods import PodInfo
     from scheduler.cache.state import ClusterState
     from scheduler.framework.interface import Plugin
 
@@ -97,6 +96,10 @@ def _drop(work: Coroutine[Any, Any, None]) -> None:
     work.close()
 
 
+async def _reserve_nothing(_preemptor: PodInfo, _victims: Sequence[PodInfo]) -> str:
+    return ""
+
+
 class Handle(msgspec.Struct, frozen=True):
     """A plugin's access to the cluster state, API writers and feature gates.
 
@@ -136,6 +139,8 @@ class Handle(msgspec.Struct, frozen=True):
     """Fetches data in the background. Put `polls.of(feed)` in the plugin's `polls`."""
     keep_alive: Callable[[], None] = lambda: None
     """Tells `--stall-timeout` that a long search, which is certain to end, has advanced."""
+    before_evicting: Callable[[PodInfo, Sequence[PodInfo]], Awaitable[str]] = _reserve_nothing
+    """(preemptor, victims) -> "" once the preemptor's nodes are reserved against other schedulers, or why not."""
 
     def watched(self, kind: Kind[T]) -> Watched[T]:
         """Return the cached objects of a kind in the plugin's `watches`."""

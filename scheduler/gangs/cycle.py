@@ -78,6 +78,17 @@ class PodGroupCycle(GroupScheduler):
         """Return whether the pod names a group."""
         return bool(pod.group)
 
+    def group_name(self, pod: PodInfo) -> str:
+        """Return the group that the pod names."""
+        return pod.group
+
+    def missing_members(self, pod: PodInfo) -> int:
+        """Return how many members a gang lacks, or 0 if too few of them exist."""
+        group = self._groups.last_known(pod.group_key)
+        if group is None or len(self._state.members.of(group.key).live) < self._groups.minimum(group):
+            return 0
+        return max(self._groups.minimum(group) - len(self._groups.scheduled(group.key)), 1)
+
     def describe(self, pod: PodInfo) -> str:
         """Return how far a member's group is from its minimum, and which pending members fit nowhere."""
         name = f"PodGroup {pod.namespace}/{pod.group}"

@@ -66,6 +66,27 @@ YIELDS = Spec(
     "Number of times a bind waited for another scheduler's pods, by result: kept or lost the room, or timeout.",
     labels=("result",),
 )
+RESERVED_NODES = Spec(
+    "berth_reserved_nodes",
+    "ALPHA",
+    "Number of nodes that have the reservation taint of one of this scheduler's profiles.",
+)
+RESERVATIONS = Spec(
+    "berth_reservations_total",
+    "ALPHA",
+    "Number of node reservations that have ended, by cause and by result: bound, released or expired.",
+    labels=("cause", "result"),
+)
+RESERVATIONS_WAITING = Spec(
+    "berth_reservations_waiting",
+    "ALPHA",
+    "Number of pods and gangs that wait for a reservation because of the limit on reserved nodes.",
+)
+RESERVATIONS_DENIED = Spec(
+    "berth_reservations_denied",
+    "ALPHA",
+    "1 if the API server refused the last attempt to reserve a node, otherwise 0.",
+)
 NODE_OVERCOMMITS = Spec(
     "berth_node_overcommits_total",
     "ALPHA",

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Final
 from scheduler.api.conditions import DISRUPTION_TARGET
 from scheduler.api.objects import PodCondition
 from scheduler.api.times import format_time
-from scheduler.framework.eviction import PREEMPTION_FAILED, EvictionError, evict
+from scheduler.framework.eviction import PREEMPTION_FAILED, EvictionError, evict, reserve_room
 from scheduler.volcano.kinds import POD_GROUPS
 
 if TYPE_CHECKING:
@@ -45,20 +45,22 @@ class Evictions:
         """Stop tracking a pod that is gone."""
         self._started.discard(uid)
 
-    def start(self, group: str, eviction: Operation) -> None:
-        """Start an eviction, unless the victim is already leaving."""
+    def start(self, group: str, eviction: Operation, member: PodInfo | None = None) -> None:
+        """Start an eviction, unless the victim is already leaving. `member` is a pending pod of the group."""
         uid = eviction.pod.uid
         if uid not in self._started and self._is_running(uid):
             self._started.add(uid)
-            self._handle.spawn(self._run(group, eviction.pod, eviction.reason))
+            self._handle.spawn(self._run(group, eviction.pod, eviction.reason, member))
 
     def _is_running(self, uid: str) -> bool:
         pod = self._handle.state.pods.get(uid)
         return pod is not None and not pod.terminating
 
-    async def _run(self, group: str, victim: PodInfo, reason: str) -> None:
+    async def _run(self, group: str, victim: PodInfo, reason: str, member: PodInfo | None) -> None:
         message = f"{victim.scheduler_name}: preempting to accommodate a higher priority pod"
         try:
+            if member is not None:
+                await reserve_room(self._handle, member, [victim])
             deleted = await evict(
                 self._handle, victim, _condition(DISRUPTION_TARGET, "True", "PreemptionByScheduler", message)
             )

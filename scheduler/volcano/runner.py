@@ -39,11 +39,14 @@ if TYPE_CHECKING:
     from scheduler.config.volcano.types import VolcanoConf
     from scheduler.cycle.scheduler import Scheduler
     from scheduler.framework.group import Operation
+    from scheduler.framework.runtime.profile import Profile
     from scheduler.volcano.model.job import Job
 
 log = logging.getLogger(__name__)
 
 _RETRY_AFTER_ERROR: Final = 5.0
+_GATES: Final = frozenset({"valid", "enqueue", "overused", "allocate"})
+"""The stages at which a job is held back whatever room the nodes have."""
 DIAGNOSES: Final = 50
 """The number of unchanged, blocked groups whose messages a session of the scheduling loop renews."""
 
@@ -124,6 +127,24 @@ class VolcanoRunner(GroupScheduler):
         self.cache.remove_pod(uid)
         self._evictions.forget(uid)
         self._recovery.pod_left()
+
+    def group_name(self, pod: PodInfo) -> str:
+        """Return the name of the PodGroup of one of this profile's pods, or ""."""
+        task = self.cache.tasks.get(pod.uid) if pod.scheduler_name == self.name else None
+        return "" if task is None else task.job.partition("/")[2]
+
+    def missing_members(self, pod: PodInfo) -> int:
+        """Return how many tasks a job needs to be ready, or 0 if the last session held it back for another reason."""
+        task = self.cache.tasks.get(pod.uid)
+        result = None if task is None or self.last is None else self.last.jobs.get(task.job)
+        job = None if result is None else self.cache.jobs.get(result.key)
+        if result is None or job is None or job.is_pending() or any(hold.stage in _GATES for hold in result.holds):
+            return 0
+        return max(job.min_member - job.ready_count, 1)
+
+    def own_profile(self) -> Profile:
+        """Return the profile of the current conf."""
+        return self.engine.profile
 
     async def step(self) -> SessionResult:
         """Run one complete session, and start its binds and evictions."""
@@ -307,7 +328,9 @@ class VolcanoRunner(GroupScheduler):
     def _evict(self, group: str, eviction: Operation) -> None:
         if task := self.cache.tasks.get(eviction.pod.uid):
             self._loops.record(group, task.job)
-        self._evictions.start(group, eviction)
+        job = self.cache.jobs.get(group)
+        pending = () if job is None else job.with_status(TaskStatus.PENDING)
+        self._evictions.start(group, eviction, next((task.pod for task in pending), None))
 
     def _latest(self, pod: PodInfo) -> PodInfo | None:
         task = self.cache.tasks.get(pod.uid)

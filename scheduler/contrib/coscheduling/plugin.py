@@ -205,6 +205,14 @@ class Coscheduling(
         """Return the value of the pod's label."""
         return pod.shape.labels.get(LABEL, "")
 
+    def missing_members(self, pod: PodInfo) -> int:
+        """Return how many members lack a node for the quorum, or 0 if too few of them exist."""
+        if (found := self._find(pod)) is None:
+            return 1
+        _, group, gang = found
+        needed = gang.quorum(group.spec.min_member, pod.uid)
+        return max(needed - len(gang.placed), 1) if len(gang.members) - len(gang.gated) >= needed else 0
+
     def quorum(self, key: GroupKey, group: PodGroup | None) -> Quorum:
         """Return the state of a gang. Raises PluginError for an invalid quantity in minResources."""
         gang = self._gangs[key]

@@ -13,7 +13,8 @@ from typing import TYPE_CHECKING, Final
 import numpy as np
 
 from scheduler.api.nodeaffinity import required_node_affinity
-from scheduler.api.tolerations import find_untolerated
+from scheduler.api.reservation import KEY
+from scheduler.api.tolerations import NO_SCHEDULE, find_untolerated
 from scheduler.cache.changes import Change
 from scheduler.cache.nodes import NodeView
 from scheduler.cache.ports import ANY_ADDRESS
@@ -26,6 +27,7 @@ if TYPE_CHECKING:
     from collections.abc import Collection, Iterable
 
     from scheduler.api.devices import AllocationResult
+    from scheduler.api.objects import Node
     from scheduler.cache.nodes import NodeTable
     from scheduler.cache.pods import PodInfo
     from scheduler.cache.state import ClusterState
@@ -33,11 +35,12 @@ if TYPE_CHECKING:
     from scheduler.framework.vector.node_match import Mask
 
 _PODS: Final = "pods"
+_MEMO: Final = "rivals/admits"
 _ELIGIBILITY: Final = int(Change.NODE | Change.LABELS | Change.TAINTS)
 _FEW: Final = 4
 _CROWDING: Final = 2
 """A node is assumed to receive `_CROWDING` times its proportional share of equivalent rivals, and at least `_FEW`."""
-_MOST_KINDS: Final = 64
+MOST_KINDS: Final = 64
 """With more kinds of rivals than this, every node counts as contested, which bounds the cost of a check."""
 
 
@@ -59,28 +62,59 @@ def contender(
     row = nodes.rows.get(placed.node_name)
     if row is None:
         return None
-    hidden = sum((Counter(_demand(pod)) for pod in unbound), Counter[str]())
+    hidden = _total_demand(unbound)
     spare = {name: _free(nodes, name, row) for name in _demand(placed) if _offers(nodes, name, row)}
     shares_devices = not all(map(_is_local, allocations))
     for number, rivals in enumerate(candidates):
         pod = rivals.pod
-        wants_devices = bool(allocations) and _needs_devices(state, pod)
-        if number >= _MOST_KINDS or (wants_devices and shares_devices):
+        wants_devices = bool(allocations) and needs_devices(state, pod)
+        if number >= MOST_KINDS or (wants_devices and shares_devices):
             return rivals
         demand = _demand(pod)
         places = _places(state, demand, row, hidden)
-        if places <= 0 or not _eligible(nodes, rivals)[row]:
+        if places <= 0 or not (admits(nodes.node(row), pod) if rivals.pin else _eligible(nodes, rivals)[row]):
             continue
         if wants_devices or ports_conflict(placed, pod):
             return rivals
         arriving = min(rivals.count, places)
         if arriving > _FEW and any(arriving * demand.get(name, 0) > left for name, left in spare.items()):
-            arriving = min(arriving, max(_FEW, math.ceil(_CROWDING * rivals.count * _share(nodes, rivals, places))))
+            share = places / max(free_places(nodes, rivals), places)
+            arriving = min(arriving, max(_FEW, math.ceil(_CROWDING * rivals.count * share)))
         for name in spare.keys() & demand.keys():
             spare[name] -= arriving * demand[name]
             if spare[name] < 0:
                 return rivals
     return None
+
+
+def admits(node: Node, pod: PodInfo) -> bool:
+    """Return whether a node's labels, taints and cordon admit a pod."""
+    if (known := pod.shape.memo.get(_MEMO)) is None:
+        spec = pod.shape.pod.spec
+        known = pod.shape.memo[_MEMO] = required_node_affinity(spec.node_selector, spec.affinity), spec.tolerations
+    affinity, tolerations = known
+    taints = (*node.spec.taints, CORDON) if node.spec.unschedulable else node.spec.taints
+    return affinity.matches(node.metadata.labels, node.metadata.name) and find_untolerated(taints, tolerations) is None
+
+
+def tolerates_reservation(pod: PodInfo) -> bool:
+    """Return whether a pod tolerates every reservation, so that none keeps it off a node."""
+    return any(
+        one.operator == "Exists" and one.key in ("", KEY) and one.effect in ("", NO_SCHEDULE)
+        for one in pod.shape.body.pod.spec.tolerations
+    )
+
+
+def places_on(state: ClusterState, pod: PodInfo, row: int, *, without: Iterable[PodInfo] = ()) -> int:
+    """Return how many pods like this one a node's resources have room for, without some of its pods."""
+    return _places(state, _demand(pod), row, _total_demand(without))
+
+
+def _total_demand(pods: Iterable[PodInfo]) -> Counter[str]:
+    total = Counter[str]()
+    for pod in pods:
+        total.update(_demand(pod))
+    return total
 
 
 def _demand(pod: PodInfo) -> dict[str, int]:
@@ -108,8 +142,8 @@ def _places(state: ClusterState, demand: dict[str, int], row: int, hidden: Count
     )
 
 
-def _share(nodes: NodeTable, rivals: Rivals, places: int) -> float:
-    """Return what fraction of the cluster's places for these rivals `places` are."""
+def free_places(nodes: NodeTable, rivals: Rivals) -> float:
+    """Return how many of these pods the free resources of all nodes that admit them have room for."""
     if rivals.memo.get("places at") != nodes.log.end:
         view = NodeView(nodes)
         fitting = (view.allowed_pods - view.pod_count).astype(np.float64)
@@ -120,7 +154,7 @@ def _share(nodes: NodeTable, rivals: Rivals, places: int) -> float:
         rivals.memo["places"] = float(fitting[_eligible(nodes, rivals) & (fitting > 0)].sum())
         rivals.memo["places at"] = nodes.log.end
     total: float = rivals.memo["places"]
-    return places / max(total, places)
+    return total
 
 
 def _eligible(nodes: NodeTable, rivals: Rivals) -> Mask:
@@ -147,7 +181,8 @@ def ports_conflict(first: PodInfo, second: PodInfo) -> bool:
     )
 
 
-def _needs_devices(state: ClusterState, pod: PodInfo) -> bool:
+def needs_devices(state: ClusterState, pod: PodInfo) -> bool:
+    """Return whether a pod has claims, or requests a resource that devices back."""
     return bool(pod.shape.body.pod.spec.resource_claims) or any(_is_backed(state, name) for name in pod.usage.requests)
 
 

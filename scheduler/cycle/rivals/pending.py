@@ -10,7 +10,7 @@ from scheduler.cache.shapes import PinnedShape
 from scheduler.config.types import DEFAULT_SCHEDULER_NAME
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Hashable, Iterator
+    from collections.abc import Callable, Hashable, Iterable, Iterator
 
     from scheduler.cache.pods import PodInfo
 
@@ -18,6 +18,8 @@ REACTION: Final = 1.0
 """Seconds in which a scheduler is expected to retry a pod that fits again, or to show that it exists."""
 LINGER: Final = 0.04
 """Seconds for which a pod waits for a rival that is not there yet, if one came within the last `REACTION`."""
+YIELDING: Final = "Yielding"
+"""The reason in the PodScheduled condition of a Berth pod that has a node, but waits for another scheduler."""
 _RECENT_KINDS: Final = 2
 _STALLED_FOR: Final = 60.0
 
@@ -26,10 +28,11 @@ class Rivals:
     """Equivalent pending pods of another scheduler. `pod` is one of them.
 
     They are `fresh` until their scheduler binds them or marks them as not scheduled. `last_bound` is when it last
-    bound one. `memo` is for the reader's caches.
+    bound one. `yielding` pods are fresh ones of another Berth release that wait for their own rivals. `memo` is for the
+    reader's caches.
     """
 
-    __slots__ = ("count", "fresh", "key", "last_bound", "memo", "pin", "pod")
+    __slots__ = ("count", "fresh", "key", "last_bound", "memo", "pin", "pod", "uids", "yielding")
 
     def __init__(self, pod: PodInfo, *, fresh: bool) -> None:
         shape = pod.shape.shared
@@ -37,8 +40,10 @@ class Rivals:
         self.fresh = fresh
         chosen = pod.nominated_node_name if fresh else ""  # Its binding cycle waits, as for a volume.
         self.pin = shape.node_name if isinstance(shape, PinnedShape) else chosen
-        self.key: Hashable = shape.body, pod.scheduler_name, pod.priority
+        self.yielding = fresh and _is_yielding(pod)
+        self.key: Hashable = shape.body, pod.scheduler_name, pod.priority, self.yielding
         self.count = 0
+        self.uids: set[str] = set()
         self.last_bound = -math.inf
         self.memo: dict[str, Any] = {}
 
@@ -75,6 +80,11 @@ class PendingRivals:
         """Whether no node has any candidates."""
         return not self._fresh and not self._freed and not self._expected
 
+    @property
+    def exist(self) -> bool:
+        """Whether any pod is fresh or unschedulable."""
+        return bool(self._fresh or self._unschedulable)
+
     def __contains__(self, uid: str) -> bool:
         return uid in self._pods
 
@@ -84,6 +94,11 @@ class PendingRivals:
         condition, known = pod.scheduled_condition, self._pods.get(pod.uid)
         if pod.terminating or pod.gates:
             self.remove(pod.uid)
+        elif _is_yielding(pod):
+            if known is None or not known.yielding:
+                self.remove(pod.uid, settled_by=pod)
+                self._add(pod, fresh=True)
+                self._expiry[pod.uid] = self._clock() + self._timeout
         elif condition is not None and condition.status == "False" and condition.reason != "SchedulingGated":
             if known is None or known.fresh or known.pod.shape is not pod.shape:
                 self.remove(pod.uid, settled_by=pod if pod.uid in self._pods else None)
@@ -95,7 +110,7 @@ class PendingRivals:
             self._expiry[pod.uid] = self._clock() + self._timeout
             self._expect_more(pod)
         elif known is not None and known.fresh and pod.nominated_node_name not in ("", known.pin):
-            self._leave_index(known)
+            self._leave_index(known, pod.uid)
             self._add(pod, fresh=True)
 
     def bound(self, pod: PodInfo) -> None:
@@ -113,10 +128,11 @@ class PendingRivals:
             self.version += 1
         self._expiry.pop(uid, None)
         if (rivals := self._pods.pop(uid, None)) is not None:
-            self._leave_index(rivals)
+            self._leave_index(rivals, uid)
 
-    def _leave_index(self, rivals: Rivals) -> None:
+    def _leave_index(self, rivals: Rivals, uid: str) -> None:
         rivals.count -= 1
+        rivals.uids.discard(uid)
         if not rivals.count:
             index = self._fresh if rivals.fresh else self._unschedulable
             del index[rivals.pin][rivals.key]
@@ -139,13 +155,13 @@ class PendingRivals:
         if waited < self._linger:
             yield from (rivals for rivals in self._expected.values() if rivals.key not in self._fresh.get("", ()))
         for pin in (node, ""):
-            for rivals in self._fresh.get(pin, {}).values():
+            for rivals in self.fresh_on(pin):
                 name = rivals.pod.scheduler_name
                 if (name in self._alive or waited < REACTION) and (name, rivals.pod.namespace) not in self._stalled:
                     yield rivals
             if node in self._freed:
                 freed, recently = self._freed[node] - self._timeout, self._clock() - REACTION
-                retried = self._unschedulable.get(pin, {}).values()
+                retried = self.unschedulable_on(pin)
                 yield from (rivals for rivals in retried if max(freed, rivals.last_bound) > recently)
 
     def unschedulable(self) -> Iterator[Rivals]:
@@ -153,11 +169,27 @@ class PendingRivals:
         for by_key in self._unschedulable.values():
             yield from by_key.values()
 
+    def fresh_on(self, node: str) -> Iterable[Rivals]:
+        """Return the fresh pods that are pinned to a node, or to none if it is ""."""
+        return self._fresh.get(node, {}).values()
+
+    def unschedulable_on(self, node: str) -> Iterable[Rivals]:
+        """Return the unschedulable pods that are pinned to a node, or to none if it is ""."""
+        return self._unschedulable.get(node, {}).values()
+
+    def on(self, node: str) -> Iterator[Rivals]:
+        """Yield all pods that are not pinned to another node."""
+        self._expire()
+        for pin in (node, ""):
+            yield from self.unschedulable_on(pin)
+            yield from self.fresh_on(pin)
+
     def _add(self, pod: PodInfo, *, fresh: bool) -> None:
         rivals = Rivals(pod, fresh=fresh)
         index = self._fresh if fresh else self._unschedulable
         rivals = self._pods[pod.uid] = index.setdefault(rivals.pin, {}).setdefault(rivals.key, rivals)
         rivals.count += 1
+        rivals.uids.add(pod.uid)
         self.version += 1
 
     def _expect_more(self, pod: PodInfo) -> None:
@@ -183,6 +215,11 @@ class PendingRivals:
         if _pop_expired(self._stalled, now):
             self.version += 1
         _pop_expired(self._freed, now)
+
+
+def _is_yielding(pod: PodInfo) -> bool:
+    condition = pod.scheduled_condition
+    return condition is not None and condition.status == "False" and condition.reason == YIELDING
 
 
 def _renew(deadlines: OrderedDict[Any, float], key: Hashable, until: float) -> None:

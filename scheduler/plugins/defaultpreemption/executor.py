@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from scheduler.api.objects import PodCondition
 from scheduler.framework import names
-from scheduler.framework.eviction import EvictionError, evict
+from scheduler.framework.eviction import EvictionError, NotReservedError, evict, reserve_room
 from scheduler.framework.gather import gather_errors
 from scheduler.metrics import labels
 from scheduler.plugins.defaultpreemption import messages
@@ -109,6 +109,7 @@ class Executor:
     async def _last_one_last(self, preemptor: PodInfo, node: str, victims: Sequence[PodInfo]) -> None:
         failed = in_memory = registered = False
         try:
+            await reserve_room(self._handle, preemptor, victims)
             await self._clear_nominations(preemptor, node)
             *others, last = victims
             failed = await self._preempt_all(preemptor, node, others)
@@ -131,7 +132,13 @@ class Executor:
         self._handle.metrics.preemption_goroutines_execution.labels(result).inc()
 
     async def _all_at_once(self, preemptor: PodInfo, node: str, victims: Sequence[PodInfo]) -> None:
-        if await self._preempt_all(preemptor, node, victims):
+        try:
+            await reserve_room(self._handle, preemptor, victims)
+            failed = await self._preempt_all(preemptor, node, victims)
+        except NotReservedError as exc:
+            failed = True
+            self._report(preemptor, [exc], exc.victim)
+        if failed:
             self._handle.activate([preemptor.key])
         else:
             self.failures.succeeded(preemptor.uid)

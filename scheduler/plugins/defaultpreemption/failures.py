@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from scheduler.framework.eviction import PREEMPTION_FAILED
+from scheduler.framework.eviction import PREEMPTION_FAILED, NotReservedError
 from scheduler.framework.timers import set_timer
 from scheduler.plugins.defaultpreemption import messages
 
@@ -94,7 +94,8 @@ class EvictionFailures:
         """Pause a preemptor, log the first error, and record it in an event on `regarding`."""
         self._prune()
         for error in errors:
-            self._count(self._victims, error.victim.uid).denied = error.denied
+            if not isinstance(error, NotReservedError):
+                self._count(self._victims, error.victim.uid).denied = error.denied
         streak = self._count(self._preemptors, preemptor.uid)
         if streak.pause:  # Without the SchedulerAsyncPreemption gate, a pod's preemptions can overlap.
             return

@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from scheduler.api.daemon_sets import daemon_tolerations
 from scheduler.api.nodeaffinity import required_node_affinity
 from scheduler.api.objects import (
     Node,
     Pod,
-    Toleration,
 )
 from scheduler.api.pinning import pin_of, pinned_to
-from scheduler.api.tolerations import FILTERED_EFFECTS, NO_EXECUTE, NO_SCHEDULE, find_untolerated
+from scheduler.api.tolerations import FILTERED_EFFECTS, NO_EXECUTE, find_untolerated
 from scheduler.simulate.controllers.base import Controller, Slot
 from scheduler.simulate.controllers.templates import with_labels
 from scheduler.simulate.findings import Finding, FindingKind
@@ -30,15 +30,6 @@ if TYPE_CHECKING:
     )
     from scheduler.simulate.world import World
 
-_TOLERATED: Final = {
-    "not-ready": NO_EXECUTE,
-    "unreachable": NO_EXECUTE,
-    "disk-pressure": NO_SCHEDULE,
-    "memory-pressure": NO_SCHEDULE,
-    "pid-pressure": NO_SCHEDULE,
-    "unschedulable": NO_SCHEDULE,
-}
-
 
 class DaemonSetController(Controller):
     """Keeps one pod on each eligible node."""
@@ -49,7 +40,7 @@ class DaemonSetController(Controller):
         super().__init__(world, workload)
         spec = workload.template.spec
         self._affinity = required_node_affinity(spec.node_selector, spec.affinity)
-        self._tolerations = _daemon_tolerations(workload.template)
+        self._tolerations = daemon_tolerations(workload.template)
 
     def sync(self) -> None:
         """Create and delete pods, and note a manifest that selects no node."""
@@ -110,16 +101,3 @@ class DaemonSetController(Controller):
 def target_node(pod: Pod) -> str:
     """Return the node that a DaemonSet's pod is bound or pinned to, or ""."""
     return pod.spec.node_name or pin_of(pod.spec.affinity)
-
-
-def _daemon_tolerations(template: Pod) -> tuple[Toleration, ...]:
-    """Return the template's tolerations with those of every daemon pod (AddOrUpdateDaemonPodTolerations)."""
-    taints = _TOLERATED | ({"network-unavailable": NO_SCHEDULE} if template.spec.host_network else {})
-    added = [
-        Toleration(key=f"node.kubernetes.io/{key}", operator="Exists", effect=effect) for key, effect in taints.items()
-    ]
-    own = [
-        forever if (forever := replace(each, toleration_seconds=None)) in added else each
-        for each in template.spec.tolerations
-    ]
-    return (*own, *(each for each in added if each not in own))

@@ -4,6 +4,7 @@ import asyncio
 
 from scheduler.client.errors import BindAbortedError
 from scheduler.client.memory import MemoryWriter
+from scheduler.cycle.rivals import daemons
 from scheduler.cycle.rivals.yielding import Yielding
 from tests.builders import pod
 from tests.cycle.rig import Clock, Rig
@@ -76,3 +77,13 @@ def yielding(rig):
     """The names of the pods that are yielding."""
     check = rig.scheduler.binding_cycle.check
     return sorted(each.name for each in rig.scheduler.state.assumed.values() if check.rival_of(each.uid))
+
+
+def add_daemon_set(cluster, cpu, *, priority=0, resources="requests", **spec):
+    """Create the DaemonSet "agent" for the other scheduler, and its PriorityClass."""
+    daemon_sets, priority_classes = daemons.WATCHES
+    container = {"name": "agent", "image": "agent", "resources": {resources: {"cpu": cpu}}}
+    spec = {"schedulerName": OTHER, "priorityClassName": "agent", "containers": [container], **spec}
+    metadata = {"namespace": "default", "name": "agent", "uid": "agent"}
+    cluster.put(priority_classes.stored({"metadata": {"name": "agent"}, "value": priority}))
+    cluster.put(daemon_sets.stored({"metadata": metadata, "spec": {"template": {"spec": spec}}}))

@@ -1,5 +1,7 @@
 """When a pod yields, and when it no longer does."""
 
+import asyncio
+
 import pytest
 
 from scheduler.cycle.rivals import yielding as module
@@ -49,7 +51,7 @@ async def test_a_preemptor_keeps_its_room_from_lower_priorities(priority, yields
     await stop(rig)
 
 
-async def test_a_pod_that_keeps_losing_stops_yielding():
+async def test_a_pod_that_keeps_losing_still_yields():
     rig = yielding_rig(NODE, OURS)
     for number in range(4):
         rig.put(rival(f"r{number}"))
@@ -60,7 +62,54 @@ async def test_a_pod_that_keeps_losing_stops_yielding():
         rig.delete(rival(f"r{number}"))
     rig.put(rival("last"))
     await attempt(rig)
+    assert yielding(rig) == ["p"]
+    rig.delete(rival("last"))
+    await rig.scheduler.settle()
     assert (rig.node_of("p"), rig.scheduler.binding_cycle.check.yielding._spent) == ("n", {})
+
+
+def other_berth(name="other-scheduler"):
+    """Return a pod of another Berth release that yields."""
+    return rival("r").scheduler(name).condition("PodScheduled", "False", "Yielding")
+
+
+@pytest.mark.parametrize(
+    ("theirs", "yields"),
+    [
+        (other_berth(), []),
+        (other_berth("another-scheduler"), ["p"]),
+        (other_berth().priority(1), ["p"]),
+        (other_berth("another-scheduler").priority(-1), []),
+    ],
+    ids=["larger name", "smaller name", "higher priority", "lower priority"],
+)
+async def test_of_two_pods_that_yield_one_goes_first(theirs, yields):
+    rig = yielding_rig(NODE, theirs, OURS)
+    await attempt(rig)
+    rig.waits.advance(2)  # longer than the wait for an unknown scheduler
+    await asyncio.sleep(0.02)
+    assert yielding(rig) == yields
+    await stop(rig)
+
+
+async def test_a_pod_that_was_unschedulable_and_now_yields_is_waited_for():
+    rig = yielding_rig(NODE, unschedulable(rival("r").priority(1)), other_berth().priority(1), OURS)
+    await attempt(rig)
+    assert yielding(rig) == ["p"]
+    await stop(rig)
+
+
+@pytest.mark.parametrize(("kube_scheduler", "reason"), [("default-scheduler", "Yielding"), (OTHER, None)])
+async def test_a_pod_says_that_it_yields_if_the_rival_may_be_a_berth(monkeypatch, kube_scheduler, reason):
+    monkeypatch.setattr(module, "DEFAULT_SCHEDULER_NAME", kube_scheduler)
+    rig = yielding_rig(NODE, rival("r"), OURS)
+    await attempt(rig)
+    rig.waits.advance(0.2)
+    await asyncio.sleep(0.02)
+    assert (yielding(rig), rig.condition("p") and rig.condition("p").reason) == (["p"], reason)
+    rig.put(rival("r").on("n"))
+    await rig.scheduler.settle()
+    assert rig.condition("p").reason == "Unschedulable"
 
 
 async def test_a_rival_that_cannot_be_evaluated_delays_nobody(monkeypatch, caplog):
