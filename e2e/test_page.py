@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from e2e.page.data import World
 from e2e.page.shown import HEAT_ROWS, LONG_TIMERS, LOW_CONTRAST, NEXT_PAINT, VIEWS, opened, small
+from scheduler.explain.views import ReservationView
 
 pytestmark = pytest.mark.asyncio(loop_scope="module")
 
@@ -322,3 +323,25 @@ async def test_the_difference_column_fits_a_phone(browser):
         await page.press_keys("Enter")
         await page.until("document.querySelectorAll('.comparison thead .number').length === 3")
         assert await page.evaluate(overflow) == 0
+
+
+async def test_a_pod_and_a_node_show_their_reservations(browser):
+    world = small()
+    name, other = world.names[:2]
+    held = ReservationView(
+        node=name, in_place=True, holder="ml/train", is_gang=True, cause="preemption", until="2999-01-01T00:00:00Z"
+    )
+    foreign = ReservationView(node=name, in_place=True, scheduler="<b>second</b>")
+    pod = replace(world.pod("ml", "train-0"), reservations=(held, replace(held, node=other, in_place=False)))
+    node = replace(world.node(name), reservations=(foreign, held))
+    world.pod, world.node = lambda *_: pod, lambda _: node
+    shows = "document.querySelector('main').innerText.includes('Reserved {}')".format
+    async with opened(browser, world, "pod/ml/train-0", shows("nodes")) as page:
+        text = " ".join((await page.text("main")).split())
+        assert f"Reserved nodes {name} (preemption, deadline in " in text
+        assert f"Waiting to reserve {other} (preemption)" in text
+        await page.show(f"node/{name}", shows("for"))
+        text = " ".join((await page.text("main")).split())
+        assert "Reserved for an unknown pod (by scheduler <b>second</b>)" in text
+        assert "Reserved for PodGroup ml/train (preemption, deadline in " in text
+        assert await page.evaluate(LOW_CONTRAST) == []

@@ -18,6 +18,7 @@ from scheduler.explain.evaluate import Evaluator
 from scheduler.explain.finding import find
 from scheduler.explain.pending import pending_view
 from scheduler.explain.pod_view import UNKNOWN, find_pod, pod_view
+from scheduler.explain.reservations import node_reservations, pod_reservations
 from scheduler.explain.steps import with_lock
 from scheduler.explain.views import SummaryPage
 from scheduler.server.explain import ExplainError
@@ -126,6 +127,7 @@ class LiveDecisions:
         if has_gangs and not view.pod_group and (pod := find_pod(self._scheduler, namespace, name)) is not None:
             key, api_group = groups.group_of(groups.gang_explainers(self._scheduler), pod)
             view = replace(view, pod_group=key, pod_group_api=api_group)
+        view = replace(view, reservations=pod_reservations(self._scheduler, view.uid))
         return None if view.state == UNKNOWN and not view.decisions and view.latest is None else view
 
     def comparison(self, number: int, other: str) -> NodeComparison | None:
@@ -182,8 +184,9 @@ class LiveDecisions:
         return self._nodes[1]
 
     def node(self, name: str) -> NodePods | None:
-        """Return a node and its pods."""
-        return node_pods(self._scheduler.state, name)
+        """Return a node, its pods and its reservations."""
+        view = node_pods(self._scheduler.state, name)
+        return None if view is None else replace(view, reservations=node_reservations(self._scheduler, name))
 
     def find(self, text: str, limit: int) -> Found:
         """Search pods and nodes by a substring of their names."""

@@ -7,13 +7,14 @@ from msgspec.structs import replace
 
 from scheduler.api.objects import Pod
 from scheduler.explain.journey import describe_state, history, steps
-from scheduler.explain.places import ALONE
-from scheduler.explain.reported import report_of
+from scheduler.explain.places import ALONE, BINDING
+from scheduler.explain.reported import is_yielding, report_of
 from scheduler.explain.text.ages import age
 from scheduler.explain.text.grid import Part, Styled
 from scheduler.explain.text.groups import group_parts, placement_parts
 from scheduler.explain.text.placement import chosen_node, comparisons, placement
 from scheduler.explain.text.preemption import parts as preemption_parts
+from scheduler.explain.text.reservations import reservation_parts
 from scheduler.explain.text.unschedulable import refused
 from scheduler.explain.text.whynot import parts as why_not_parts
 from scheduler.explain.views import API_VERSION, Decision, Evaluation, NodeComparison, PodView, View
@@ -78,6 +79,8 @@ def attributed(explanation: PodExplanation, pod: Pod, assumed_profile: str) -> P
     """Add a pod's real scheduler and its report to an explanation that this scheduler did not give."""
     name = pod.spec.scheduler_name
     view = replace(explanation.pod, profile=name, created=pod.metadata.creation_timestamp or "")
+    if is_yielding(pod):
+        view = replace(view, queue=BINDING)
     return replace(explanation, pod=view, scheduler=name, reported=report_of(pod), assumed_profile=assumed_profile)
 
 
@@ -91,6 +94,7 @@ def story(explanation: PodExplanation, *, asked: Sequence[str] = ()) -> list[Par
         parts += _owner_parts(explanation)
     elif pod.yields_to or (not placed and (explanation.source == RECORDED or pod.state == _SCHEDULED)):
         parts.append(Styled(describe_state(pod, now), "bold"))
+    parts += reservation_parts(pod.reservations, now)
     if decision is not None:
         parts += _recorded_parts(explanation, decision, asked)
     elif pod.placement is not None:
@@ -121,7 +125,8 @@ def _assumption_parts(explanation: PodExplanation, evaluation: Evaluation) -> li
     parts: list[Part] = [Styled(f"Assuming that {name} uses {explanation.assumed_profile}.", "dim")]
     decision = evaluation.decision
     alone = evaluation.group is None and not decision.incomplete.startswith(ALONE)
-    if alone and explanation.pod.state != _SCHEDULED and decision.summary.result == _SCHEDULED:
+    has_node = explanation.pod.state == _SCHEDULED or explanation.pod.queue == BINDING
+    if alone and not has_node and decision.summary.result == _SCHEDULED:
         doubt = "has not retried it yet, or has another profile: pass --config FILE"
         doubt = doubt if explanation.reported else "is not running, or has not tried it yet"
         parts.append(Styled(f"There is a node for it, so {name} {doubt}.", "yellow"))

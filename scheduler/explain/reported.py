@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 from scheduler.api.conditions import POD_SCHEDULED, find_condition, pod_priority
 from scheduler.api.owners import controller_of
 from scheduler.cache.state import ClusterState
+from scheduler.cycle.rivals.pending import YIELDING
 from scheduler.explain import places
 from scheduler.explain.pending import MAX_NAMES, shape_id
 from scheduler.explain.pod_view import PENDING, SCHEDULED
@@ -32,6 +33,12 @@ def report_of(pod: Pod) -> str:
     if pod.spec.node_name or condition is None or condition.status != "False" or condition.reason == "SchedulingGated":
         return ""
     return condition.message or condition.reason
+
+
+def is_yielding(pod: Pod) -> bool:
+    """Return whether a pending pod's status says that Berth has a node for it, and waits for another scheduler."""
+    condition = find_condition(pod, POD_SCHEDULED)
+    return bool(report_of(pod)) and condition is not None and condition.reason == YIELDING
 
 
 def reported_pod(pod: Pod) -> PodView:
@@ -86,6 +93,8 @@ def _group(shape: str, pods: Sequence[Pod]) -> PendingGroup:
 def _state(pod: Pod) -> str:
     if pod.spec.scheduling_gates:
         return places.GATED
+    if is_yielding(pod):
+        return places.BINDING
     return places.UNSCHEDULABLE if report_of(pod) else UNTRIED
 
 

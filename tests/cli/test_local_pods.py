@@ -44,6 +44,16 @@ class TestExplain:
         assert f"shop/p is pending; its scheduler is {KUBE}\nIts status says: no" in out
         assert "\x1b" not in out
 
+    def test_a_yielding_pod_is_not_taken_for_an_unschedulable_one(self, scheduler, capsys):
+        condition = {"type": "PodScheduled", "status": "False", "reason": "Yielding"}
+        scheduler.cluster += [NODE, theirs("p", "1", owner="second").add("status.conditions", condition).build()]
+        assert main(["explain", "pod", "p"]) == 0
+        out = capsys.readouterr().out
+        assert "Its status says: Yielding" in out
+        assert "has not retried it" not in out
+        groups = answer(capsys, "pending")["groups"]
+        assert [group["queues"] for group in groups if group["profile"] == "second"] == [{"binding": 1}]
+
     def test_a_new_pod_with_a_recorded_pods_name_is_evaluated(self, scheduler, capsys):
         scheduler.views[WEB.pod] = replace(WEB, state="Unknown")
         assert answer(capsys, "explain", "pod", "web-1")["source"] == "recorded"

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from scheduler.api.quantity_display import exact_quantity
 from scheduler.explain.text.grid import Grid, Styled
+from scheduler.explain.text.reservations import reservation_parts
 
 if TYPE_CHECKING:
     from scheduler.explain.text.grid import Part
@@ -13,10 +14,11 @@ if TYPE_CHECKING:
 
 
 def node_parts(node: NodePods, nodes: NodesView) -> list[Part]:
-    """Render a node's requested resources and its pods."""
+    """Render a node's requested resources, its reservations and its pods."""
     parts: list[Part] = []
     if node.name in nodes.names:
         parts += _resource_parts(nodes, nodes.names.index(node.name))
+    parts += reservation_parts(node.reservations, nodes.time)
     count = len(node.pods)
     parts.append(Styled(f"\n{count} pod{'' if count == 1 else 's'}", "bold"))
     return [*parts, *(Styled(f"  {pod}") for pod in node.pods)]

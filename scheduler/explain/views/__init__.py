@@ -30,6 +30,7 @@ from scheduler.explain.views.groups import (
     QueueView,
 )
 from scheduler.explain.views.pods import Pending, PendingGroup, PodView, QueueEvent
+from scheduler.explain.views.reservations import ReservationView
 from scheduler.explain.views.whynot import Evaluation, Help, NearestMiss, WhyNot
 from scheduler.framework.explain.base_view import API_VERSION, View
 from scheduler.framework.explain.filter_views import (
@@ -76,6 +77,7 @@ __all__ = [
     "QueueList",
     "QueueView",
     "Rejected",
+    "ReservationView",
     "ScoreColumn",
     "SpreadArithmetic",
     "SpreadDomain",

@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping
 
+from scheduler.explain.views.reservations import ReservationView
 from scheduler.framework.explain.base_view import View
 
 
@@ -21,10 +22,11 @@ class NodesView(View, frozen=True, kw_only=True):
 
 
 class NodePods(View, frozen=True, kw_only=True):
-    """A node and the pods on it."""
+    """A node, the pods on it, and for whom it is reserved."""
 
     name: str
     pods: tuple[str, ...]
+    reservations: tuple[ReservationView, ...] = ()
 
 
 class FoundPod(View, frozen=True, kw_only=True):

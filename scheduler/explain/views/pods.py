@@ -4,6 +4,7 @@ from collections.abc import Mapping
 
 from scheduler.explain.views.decisions import Decision, Summary
 from scheduler.explain.views.groups import GroupPlacement
+from scheduler.explain.views.reservations import ReservationView
 from scheduler.framework.explain.base_view import View
 
 
@@ -38,6 +39,7 @@ class PodView(View, frozen=True, kw_only=True):
     - `next_try`: the time of its next automatic retry, if any.
     - `pod_group`, `pod_group_api`: its PodGroup, and the API group of that. `placement` is set only for Volcano's.
     - `yields_to`: the scheduler whose pending pods the bind waits for.
+    - `reservations`: the nodes that are reserved for it or for its gang.
     """
 
     pod: str
@@ -59,6 +61,7 @@ class PodView(View, frozen=True, kw_only=True):
     placement: GroupPlacement | None = None
     yields_to: str = ""
     pod_group_api: str = ""
+    reservations: tuple[ReservationView, ...] = ()
 
 
 class PendingGroup(View, frozen=True, kw_only=True):

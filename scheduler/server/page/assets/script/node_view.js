@@ -5,6 +5,7 @@ import { list, row, version } from "./decisions_view.js";
 import { el, fill, keep } from "./dom.js";
 import { amount, percent, plural } from "./format.js";
 import { facts, heading, meter, names, notice, podLink, section } from "./parts.js";
+import { holders } from "./reservations.js";
 import { href } from "./route.js";
 import { apiPath } from "./source.js";
 
@@ -12,6 +13,7 @@ import { apiPath } from "./source.js";
 export function nodeView(root, { parts }, app) {
   const name = parts[1];
   const about = el("div");
+  const reserved = el("div");
   const pods = el("div");
   const body = el("tbody");
   const none = notice("No recorded decision chose this node.");
@@ -19,7 +21,10 @@ export function nodeView(root, { parts }, app) {
     app.poll("nodes", (data) => fill(about, fullness(new Cluster(data), name)), (error) => fill(about, notice(error.message, "warn"))),
     app.poll(
       apiPath(["nodes", name]),
-      (data) => fill(pods, section(plural(data.pods.length, "pod"), data.pods.length > 0 ? names(data.pods, podLink, 60) : notice("No pods."))),
+      (data) => {
+        fill(reserved, data.reservations ? facts(holders(data.reservations, Date.now())) : null);
+        fill(pods, section(plural(data.pods.length, "pod"), data.pods.length > 0 ? names(data.pods, podLink, 60) : notice("No pods.")));
+      },
       (error) => fill(pods, notice(error.message, "warn")),
     ),
     app.poll(apiPath(["decisions"], { node: name, limit: "30" }), (page) => {
@@ -28,7 +33,7 @@ export function nodeView(root, { parts }, app) {
     }),
   ];
   const all = el("a", { href: href(["decisions"], { node: name }) }, "All decisions for this node");
-  fill(root, heading("Node", name), about, pods, section("Latest decisions for this node", list(body), none, el("p.small", {}, all)));
+  fill(root, heading("Node", name), about, reserved, pods, section("Latest decisions for this node", list(body), none, el("p.small", {}, all)));
   app.title(name);
   app.arrived();
   return () => polls.forEach((poll) => poll.end());

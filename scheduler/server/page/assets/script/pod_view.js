@@ -6,6 +6,7 @@ import { el, fill } from "./dom.js";
 import { count } from "./format.js";
 import { groupLink, groupPlacement } from "./group_parts.js";
 import { ago, badge, due, facts, heading, nodeLink, notice, section } from "./parts.js";
+import { reservedNodes } from "./reservations.js";
 import { href } from "./route.js";
 import { apiPath } from "./source.js";
 import { queueHistory } from "./timeline.js";
@@ -61,6 +62,7 @@ function about(pod) {
     ["Pod group", pod.podGroup ? groupLink(pod.podGroup, pod.podGroupApi) : ""],
     ["Queue", pod.queue],
     ["Yielding to", pod.yieldsTo],
+    ...reservedNodes(pod.reservations, at),
     ["Attempts", pod.attempts ? count(pod.attempts) : ""],
     ["Next retry", pod.nextTry ? due(pod.nextTry, at) : ""],
     ["Waiting on plugins", (pod.waitsFor ?? []).join(", ")],
