@@ -8,10 +8,14 @@ from scheduler.cycle.reserver import Reservation
 from scheduler.explain.explanation import explain, story
 from scheduler.explain.text.nodes import node_parts
 from tests.builders import node, pod
+from tests.cycle.reservations.conftest import reserving
+from tests.cycle.reservations.rig import BACKLOG, full_nodes, urgent
 from tests.cycle.rig import Rig
 from tests.explain.text.test_groups import lines
 from tests.fakes.reserved import FACT, HOLDER, reserved
 from tests.volcano.explain.rig import ExplainRig
+
+__all__ = ["reserving"]
 
 NOW = 1000.0
 HELD = Reservation("n1", "default/p", False, "preemption", NOW + 90, True)
@@ -89,3 +93,14 @@ def test_a_taints_value_stays_text():
     text = "\n".join(node_lines(api_of(node("n1").taint(KEY, "a\x1b[2J_0")), "n1"))
     assert "is reserved by scheduler a" in text
     assert "\x1b" not in text
+
+
+async def test_a_preemptor_is_shown_the_node_that_was_tainted_for_it(reserving):
+    rig = reserving(*full_nodes(2), BACKLOG, urgent("p", on="n1"))
+    await rig.steps()
+    api = LiveDecisions(rig.scheduler, None, leads=lambda: True, synced=lambda: True, clock=rig.clock)
+    assert rig.tainted == ["n1"]
+    sentence = pod_lines(api, "p")[1]
+    assert sentence.startswith("n1 is reserved for pod default/p, which preempts pods there.")
+    assert sentence in node_lines(api, "n1")
+    assert api.nodes().taints == ("", "")
