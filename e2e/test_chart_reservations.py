@@ -108,6 +108,7 @@ def test_the_replicas_and_the_job_tolerate_reservations(helm: Helm, own: Objects
         ([extra_rule(verbs=["get"])], True),
         ([extra_rule(resources=["nodes/status"])], True),
         ([extra_rule(apiGroups=["example.com"], resources=["*"])], True),
+        (['--set-json=rbac.extraRules=[{"nonResourceURLs":["/x"],"verbs":["*"]}]'], True),
         ([extra_rule(resourceNames=["one"])], True),
         ([extra_rule()], False),
         ([extra_rule(verbs=["update"])], False),
@@ -115,7 +116,7 @@ def test_the_replicas_and_the_job_tolerate_reservations(helm: Helm, own: Objects
         ([extra_rule(), "--set=reservations.admissionPolicy=true"], True),
         (["--set=reservations.admissionPolicy=false"], False),
     ],
-    ids=range(10),
+    ids=range(11),
 )
 def test_the_notes_warn_if_there_is_no_policy(helm: Helm, flags: list[str], limited: bool) -> None:
     printed = helm("install", "berth", str(CHART), "--dry-run=client", *flags)
@@ -139,6 +140,7 @@ def test_helm_template_renders_the_job_only_on_request(helm: Helm) -> None:
     assert one(hooks, "NetworkPolicy")["spec"]["podSelector"]["matchLabels"].items() <= labels
     assert not one(plain, "Service")["spec"]["selector"].items() <= labels
     assert "schedulerName" not in template["spec"]
+    assert template["spec"]["containers"][0]["resources"]["requests"] == {"cpu": "0", "memory": "0"}
     assert template["spec"]["priorityClassName"] == "system-cluster-critical"
     assert template["spec"]["containers"][0]["args"][1:] == [
         "--scheduler-name=berth-all",

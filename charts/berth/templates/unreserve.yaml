@@ -168,9 +168,10 @@ spec:
             {{- toYaml . | nindent 12 }}
           {{- end }}
           resources:
+            # On a full cluster, any request would preempt a Pod. Zero still satisfies a quota that demands requests.
             requests:
-              cpu: 10m
-              memory: 64Mi
+              cpu: "0"
+              memory: "0"
             {{- with pick (default dict (default dict .Values.resources).limits) "cpu" "memory" }}
             limits:
               {{- toYaml . | nindent 14 }}
