@@ -362,7 +362,8 @@ def test_the_cluster_role_reads_what_the_scheduler_watches_and_no_more(helm: Hel
     role = one(helm.render(), "ClusterRole", "kube-system:berth")
     reads = {(group, resource) for group, resource, verb in allowed(role) if verb in READ}
     resources = [value for value in vars(kinds).values() if isinstance(value, kinds.Resource)]
-    assert reads == {(resource.group, resource.plural) for resource in resources} | {(GROUP, PLURAL)}
+    declared = {(GROUP, PLURAL), ("apps", "daemonsets")}
+    assert reads == {(resource.group, resource.plural) for resource in resources} | declared
 
 
 def test_the_cluster_role_writes_what_scheduling_needs_and_no_more(helm: Helm) -> None:
