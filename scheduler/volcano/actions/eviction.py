@@ -105,7 +105,7 @@ class VictimPool:
         of a large job would cost members times nodes.
         """
         if self._forgotten < MAX_FORGOTTEN:
-            self._forgotten += sum(np.count_nonzero(rows) for rows in self._hopeless.values())
+            self._forgotten += sum(int(np.count_nonzero(rows)) for rows in self._hopeless.values())
             self._hopeless.clear()
 
     def hopeless(self, task: Task) -> Mask:
