@@ -1,4 +1,4 @@
-"""Limits the time that a namespace's groups can take with searches through domains that keep failing."""
+"""Limits the time that a namespace's groups can take with searches for domains or victims that keep failing."""
 
 from __future__ import annotations
 

@@ -127,6 +127,7 @@ class Engine:
                 now=self.clock(),
                 keep_scores=self.keep_scores,
                 blocked=blocked,
+                keep_alive=self._handle.keep_alive,
             )
             undo.callback(session.restore)
             workspace.participants.append(accounts := JobAccounts(session))

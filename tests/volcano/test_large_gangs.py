@@ -10,7 +10,9 @@ from scheduler.volcano.actions import eviction, stride
 from scheduler.volcano.actions.search import NodeSearch
 from scheduler.volcano.kinds import POD_GROUPS
 from scheduler.volcano.nodes.pool import SessionNodes
+from scheduler.volcano.session import session
 from tests.builders import node, pod_term
+from tests.builders import pod as plain
 from tests.cycle.group.rig import CONF, GroupRig, member
 
 SIZE = 24
@@ -75,3 +77,25 @@ async def test_preempt_stops_looking_at_the_nodes_that_it_has_filled(monkeypatch
     same, looks = await counted(full_cluster("preempt"), SessionNodes, "fits_future_idle")
     assert same == victims
     assert looks <= 8 * SIZE + limit < unlimited
+
+
+@pytest.mark.parametrize("cause", ["size", "port"])
+async def test_preempt_gives_up_and_pauses_for_distinct_members_that_no_eviction_helps(monkeypatch, cause):
+    monkeypatch.setattr(session, "MAX_TRIALS", 10)
+    monkeypatch.setattr(session, "TRIALS_PER_TASK", 0)
+    monkeypatch.setattr(costly_searches, "FREE_TRIALS", -2 * SIZE)
+    monkeypatch.setattr(costly_searches, "PAUSE_PER_TRIAL", 10.0)
+    rig, renewals = full_cluster("preempt"), []
+    rig.put(*(plain(f"agent{index}").host_port(80).on(f"n{index}") for index in range(SIZE)))
+    for index in range(SIZE):
+        rig.put(
+            member("g", index, 5 + index) if cause == "size" else member("g", index).label(i=str(index)).host_port(80)
+        )
+    rig.scheduler.lock.renew = lambda: renewals.append(None)
+    await rig.turn()
+    assert (rig.sessions[-1].trials, rig.writer.deleted) == ({"default/g": 10}, [])
+    assert len(renewals) > 10
+    rig.runner.invalidate()
+    await rig.turn()
+    assert not rig.sessions[-1].trials
+    assert rig.sessions[-1].jobs["default/g"].holds[0].message.startswith("the search stopped after 10 trials")

@@ -26,6 +26,8 @@ if TYPE_CHECKING:
 NEVER: Final = "Never"
 MAX_FORGOTTEN: Final = 20_000
 """How many times in all a job's turn looks again at a node that lacked victims before its last placement."""
+_LOOKS_PER_TRIAL: Final = 20
+"""Selecting the victims of this many nodes takes about as long as one trial."""
 _NO_PREEMPTION: Final = Hold(
     "a group with a network topology does not preempt, unless the conf has the action gangpreempt",
     limit="preempt",
@@ -125,14 +127,23 @@ class VictimPool:
         return self._hopeless[key]
 
     def options(self, task: Task, rows: Rows) -> Iterator[tuple[int, Iterator[Task]]]:
-        """Yield the rows where evicting all victims would free enough, each with its victims in order."""
-        session, hopeless = self._session, self.hopeless(task)
-        queue = session.queues[session.jobs[task.job].queue]
-        for row in rows[~hopeless[rows]].tolist():
+        """Yield the rows where evicting all victims would free enough, each with its victims in order.
+
+        The rows that the caller cannot use count as trials of the task's job, and none follows once those are used up.
+        """
+        session, hopeless, job = self._session, self.hopeless(task), self._session.jobs[task.job]
+        queue = session.queues[job.queue]
+        for looks, row in enumerate(rows[~hopeless[rows]].tolist(), 1):
             checkpoint()
+            if session.is_exhausted(job):
+                return
+            if not looks % _LOOKS_PER_TRIAL:
+                session.spend(job)
             victims = self._select(task, [each for each in self._by_row.get(row, ()) if each.status in self._statuses])
             if victims is not None and session.nodes.fits_future_idle(task.pod, row, (each.pod for each in victims)):
                 yield row, session.order.victims(victims, queue)
+                if victims:
+                    session.spend(job)
             else:
                 hopeless[row] = True
 
@@ -171,5 +182,7 @@ def evict_for(session: Session, job: Job, pool: VictimPool, place: Callable[[Sta
                 failed.add(inputs)
         if session.tiers.job_pipelined(job) and not (placed and _breaks_topology(session, job)):
             statement.commit()
+            if placed:
+                session.forgive(job)
     if placed:
         pool.invalidate()

@@ -140,7 +140,7 @@ class _GangEviction:
         with Statement(self._session, job) as statement:
             if found := self._make_room(statement, batches, domain, ordered, trial=False):
                 statement.commit()
-                self._session.result.trials.pop(job.key, None)  # A pause would leave the freed nodes empty.
+                self._session.forgive(job)
         return found
 
     def _batches(self, job: Job) -> _Batches:

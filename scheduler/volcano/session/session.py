@@ -37,7 +37,7 @@ log = logging.getLogger(__name__)
 
 MAX_TRIALS: Final = 10_000
 TRIALS_PER_TASK: Final = 20
-"""A job's search through domains stops after MAX_TRIALS, and this many more for each of its tasks."""
+"""A job's search for domains or victims stops after MAX_TRIALS, and this many more for each of its tasks."""
 
 
 class Attempt(NamedTuple):
@@ -90,6 +90,7 @@ class Session:
         now: float,
         keep_scores: bool,
         blocked: Mapping[str, Blocked] | None = None,
+        keep_alive: Callable[[], None] = lambda: None,
     ) -> None:
         self.conf, self.workspace, self.state, self.nodes = conf, workspace, workspace.state, nodes
         self.jobs, self.queues, self.tasks = Roster.of(jobs), queues, tasks
@@ -104,7 +105,7 @@ class Session:
         self.notes: defaultdict[str, JobNotes] = defaultdict(JobNotes)
         self.tiers = Tiers(conf, {})
         self.order = Order(conf, {}, self, self.report)
-        self._eligible = eligible
+        self._eligible, self._keep_alive = eligible, keep_alive
         self._plugins: dict[str, Plugin] = {}
         self._original: dict[Task, tuple[TaskStatus, str]] = {}
 
@@ -204,11 +205,16 @@ class Session:
         return hold is not None
 
     def spend(self, job: Job, trials: int = 1) -> None:
-        """Count work on the choice of a job's domains."""
+        """Count work on the choice of a job's domains or victims. Such work is limited, so it counts as progress."""
+        self._keep_alive()
         self.result.trials[job.key] = self.result.trials.get(job.key, 0) + trials
 
+    def forgive(self, job: Job) -> None:
+        """Forget the trials of a job that has made room. A pause would leave the freed nodes empty."""
+        self.result.trials.pop(job.key, None)
+
     def is_exhausted(self, job: Job, extra: int = 0) -> bool:
-        """Return whether a job's search through domains has to stop, and record that. `extra` raises the limit."""
+        """Return whether a job's search has to stop, and record that. `extra` raises the limit."""
         limit = MAX_TRIALS + TRIALS_PER_TASK * len(job.tasks) + extra
         if self.result.trials.get(job.key, 0) < limit:
             return False
