@@ -1,4 +1,4 @@
-"""What the two race benchmarks share: Berth as the chart starts it, the real kube-scheduler, and the runs."""
+"""What the race benchmarks share: Berth as the chart starts it, the real kube-scheduler, and the runs."""
 
 from __future__ import annotations
 
@@ -44,13 +44,14 @@ def as_the_chart_starts_it(cluster: ControlPlane, *flags: str) -> berth.Berth:
 
 @contextmanager
 def both_schedulers(
-    cluster: ControlPlane, node: str, *, kube_qps: int = 5000, yield_timeout: str = ""
+    cluster: ControlPlane, node: str, *, kube_qps: int = 5000, yield_timeout: str = "", flags: Sequence[str] = ()
 ) -> Iterator[berth.Berth]:
     """Run kube-scheduler and Berth, once both have seen the nodes. `node` is any of them."""
     connection = {"kubeconfig": str(cluster.kubeconfig("system:kube-scheduler")), "qps": kube_qps}
     cluster.start_kube_scheduler({"clientConnection": {**connection, "burst": 2 * kube_qps}})
     try:
-        with as_the_chart_starts_it(cluster, *([f"--yield-timeout={yield_timeout}"] if yield_timeout else [])) as ours:
+        timeout = [f"--yield-timeout={yield_timeout}"] if yield_timeout else []
+        with as_the_chart_starts_it(cluster, *timeout, *flags) as ours:
             eventually("Berth leads", lambda: "Scheduling pods of" in ours.log)
             wait_for_nodes(cluster, node, *SCHEDULERS.values())
             yield ours

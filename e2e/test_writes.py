@@ -92,7 +92,10 @@ class Scenario:
     def preemption(self) -> None:
         self.api.create({"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", **named("high"), "value": 9})
         self.bind(pod("victim", SPACE, cpu="10"))
+        rival = self.api.path(self.api.create(pod("rival", SPACE, cpu="10", scheduler="default-scheduler")))
+        self.api.patch(f"{rival}/status", {"status": {"conditions": [{"type": "PodScheduled", "status": "False"}]}})
         self.bind(pod("preemptor", SPACE, cpu="10", priorityClassName="high"))
+        self.api.delete(rival)
 
     def volumes(self) -> None:
         """No controller binds the claims, so the pod is deleted while it waits."""

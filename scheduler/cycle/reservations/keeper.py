@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 import math
 import time
 from contextlib import suppress
@@ -33,6 +34,8 @@ if TYPE_CHECKING:
     from scheduler.cycle.rivals.yielding import Yielding
     from scheduler.cycle.scheduler import Scheduler
 
+log = logging.getLogger(__name__)
+
 SETTLE: Final = 0.1
 """Seconds that other schedulers get to see a taint before the first eviction."""
 LINGER: Final = REACTION
@@ -44,7 +47,8 @@ PATIENCE: Final = 30.0
 
 _PERIOD: Final = 0.1
 _REST: Final = 9
-"""An update is followed by a pause of this many times its CPU time."""
+_LONGEST_REST: Final = 2.0
+"""An update is followed by a pause of `_REST` times its CPU time, up to this many seconds."""
 
 _NOT_RESERVED: Final = "its nodes could not be reserved against other schedulers in time"
 _NOT_NEEDED: Final = "it no longer waits for that node"
@@ -171,7 +175,8 @@ class Reservations(Reserver):
         while not self._stopping:
             self._wake.clear()
             if self._has_work():
-                await asyncio.sleep(_REST * await self._scheduler.lock.run_exclusive(self._timed_update))
+                seconds = await self._scheduler.lock.run_exclusive(self._timed_update)
+                await asyncio.sleep(min(_REST * seconds, _LONGEST_REST))
             with suppress(TimeoutError):
                 await asyncio.wait_for(self._wake.wait(), _PERIOD)
 
@@ -200,7 +205,7 @@ class Reservations(Reserver):
         start = time.thread_time()
         if not self._stopping:
             self.update()
-        return min(time.thread_time() - start, 1.0)
+        return time.thread_time() - start
 
     # one update
 
@@ -214,7 +219,10 @@ class Reservations(Reserver):
         elif now >= self._adopt_until:
             self._inherited.clear()
         for source in self.sources if self.active else ():
-            self._collect(source, limit, now)
+            try:
+                self._collect(source, limit, now)
+            except Exception:  # Its reservations end, but those of the other sources must not stay forever.
+                log.exception("Collecting the requests for reservations failed (%s)", source.cause)
         for waiter in waiters:
             self._note_victims(waiter)
         for hold in list(self._holds.values()):

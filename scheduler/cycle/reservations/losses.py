@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, deque
+from itertools import islice
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from scheduler.concurrency.suspension import checkpoint
@@ -10,6 +11,7 @@ from scheduler.cycle.reservations.holds import holder_of
 from scheduler.cycle.reservations.room import could_use, own_plugins
 from scheduler.cycle.rivals.contention import free_places, places_on
 from scheduler.cycle.rivals.pending import Rivals
+from scheduler.framework.status import PluginError
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -22,9 +24,11 @@ if TYPE_CHECKING:
 _GATHER: Final = 0.2
 """Seconds for which binds are collected before a review, since a gang loses several places at once."""
 _MOST_TAKERS: Final = 256
-_MOST_LOSERS: Final = 256
+_MOST_HOLDERS: Final = 256
 _MOST_SHAPES: Final = 16
-"""The most holders and kinds of pod of one namespace that a review considers, which bounds its cost."""
+_MORE_NODES: Final = 16
+"""A review's cost is bounded: for each namespace, it considers this many holders and kinds of pod, and for each of
+those this many nodes more than it needs."""
 
 
 class Loser(NamedTuple):
@@ -44,11 +48,16 @@ def queue_order(pod: PodInfo) -> tuple[int, float]:
 def places_needed(scheduler: Scheduler, holder: Holder, pod: PodInfo) -> int:
     """Return how many pods of a holder must find room at once, or 0 if it waits for something else."""
     groups = scheduler.group_schedulers.get(holder.api_group)
-    return int(not holder.api_group) if groups is None else groups.missing_members(pod)
+    if groups is None:
+        return int(not holder.api_group and pod.scheduler_name in scheduler.profiles)
+    try:
+        return groups.missing_members(pod) if groups.own_profile() or pod.scheduler_name in scheduler.profiles else 0
+    except PluginError:  # The group is invalid, which its pods' attempts report.
+        return 0
 
 
 def profile_of(scheduler: Scheduler, holder: Holder, pod: PodInfo) -> Profile:
-    """Return the profile that places a holder's pod."""
+    """Return the profile that places the pod of a holder that needs places."""
     groups = scheduler.group_schedulers.get(holder.api_group)
     return (None if groups is None else groups.own_profile()) or scheduler.profiles[pod.scheduler_name]
 
@@ -91,10 +100,11 @@ class Losses:
         stopped = set(self._stopped)
         self._takers.clear()
         self._stopped.clear()
-        found, verdicts = Counter[str](), dict[str, dict[object, bool]]()
+        considered, verdicts = Counter[str](), dict[str, dict[object, bool]]()
         for holder, pods in self._waiting(max(map(queue_order, takers))).items() if takers else ():
             pod = max(pods, key=lambda one: sorted(one.usage.requests.items()))
-            if found[pod.namespace] >= _MOST_LOSERS or not (places := places_needed(self._scheduler, holder, pod)):
+            considered[pod.namespace] += 1
+            if considered[pod.namespace] > _MOST_HOLDERS or not (places := places_needed(self._scheduler, holder, pod)):
                 continue
             checkpoint()
             taken: dict[str, list[PodInfo]] = {}
@@ -106,7 +116,6 @@ class Losses:
             if key not in known and len(known) < _MOST_SHAPES:
                 known[key] = self._would_have_fit(loser, taken)
             if taken and (known.get(key) or any(one.uid in stopped for one in pods)):
-                found[pod.namespace] += 1
                 yield loser
 
     def _waiting(self, last: tuple[int, float]) -> dict[Holder, list[PodInfo]]:
@@ -130,7 +139,7 @@ class Losses:
         state, pod = self._state, loser.pod
         profile = profile_of(self._scheduler, loser.holder, pod)
         plugins, lost = own_plugins(profile), 0
-        for node, takers in taken.items():
+        for node, takers in islice(taken.items(), loser.places + _MORE_NODES):
             checkpoint()
             if not could_use(state, profile, pod, node, leaving=takers, by=plugins):
                 continue

@@ -26,6 +26,8 @@ if TYPE_CHECKING:
 
 _SAMPLE: Final = 128
 """The most nodes that one search looks at, besides those on which a pod is terminating or room was lost."""
+_MOST_EVALUATIONS: Final = 512
+"""Once an update has evaluated this many nodes, the remaining holders keep their choices until the next."""
 _SEARCH_PERIOD: Final = 1.0
 _RECHECK_PERIOD: Final = 5.0
 _TERMINATING, _FINITE, _ENDLESS = range(3)
@@ -87,8 +89,9 @@ class StarvedPods:
         tenants: dict[str, list[_Starved]] = {}
         for starved in sorted(self._starved.values(), key=lambda one: queue_order(one.loser.pod)):
             tenants.setdefault(starved.loser.pod.namespace, []).append(starved)
-        for holders in tenants.values():
-            self._plan(holders, limit, emptying)
+        sample = self._sample() if tenants else ()
+        for holders in random.sample(list(tenants.values()), len(tenants)):
+            self._plan(holders, limit, emptying, sample)
         self._evaluated.clear()
         return [
             Request(starved.loser.pod, choice.node, choice.leaving)
@@ -116,19 +119,19 @@ class StarvedPods:
         self._touched.clear()
         return [node for node in touched if any(pod.terminating for pod in self._state.pods.on_node(node))][:_SAMPLE]
 
-    def _plan(self, holders: list[_Starved], limit: int, emptying: list[str]) -> None:
+    def _plan(self, holders: list[_Starved], limit: int, emptying: list[str], sample: Sequence[str]) -> None:
         """Give the holders of one namespace distinct nodes."""
         taken = {node for starved in holders for node in starved.choices}
         for starved, count in zip(holders, _shares(holders, limit), strict=True):
             checkpoint()
-            if self._state.is_assumed(starved.loser.pod.uid):
+            if self._state.is_assumed(starved.loser.pod.uid) or len(self._evaluated) >= _MOST_EVALUATIONS:
                 continue
             taken -= starved.choices.keys()
             choices = list(filter(None, (self._revised(starved.loser, old) for old in starved.choices.values())))
             candidates = emptying if count else []
             if len(choices) < count and self._clock() >= starved.search_at:
                 starved.search_at = self._clock() + _SEARCH_PERIOD
-                candidates = [*candidates, *starved.loser.nodes, *self._sample()]
+                candidates = [*candidates, *starved.loser.nodes, *sample]
             new = dict.fromkeys(node for node in candidates if node not in taken and node not in starved.choices)
             choices = sorted([*choices, *self._choices(starved.loser, new)], key=lambda choice: choice[:2])[:count]
             starved.choices = {one.node: one for one in choices} if self._suffice(starved.loser, choices) else {}

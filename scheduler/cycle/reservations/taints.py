@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import math
+from collections import deque
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from msgspec.structs import replace
@@ -65,6 +66,7 @@ class NodeTaints:
         self.seen: dict[str, Seen] = {}
         self._unconfirmed: set[str] = set()
         """The nodes that a write may have tainted, although the watch has not shown it."""
+        self._queue: deque[tuple[str, Taint | None]] = deque()
         self._writing: set[str] = set()
         self._written: dict[str, tuple[Taint | None, float]] = {}
         self._tasks = Tasks("write of a reservation")
@@ -108,15 +110,15 @@ class NodeTaints:
         self._written = {
             node: last for node, last in self._written.items() if node in self._writing or now < last[1] + _RETRY
         }
-        for node in tainted - wanted.keys():
-            if node not in keep:
-                self._start(node, None)
+        changes: dict[str, Taint | None] = dict.fromkeys(node for node in tainted - wanted.keys() if node not in keep)
         room = max(limit, len(wanted)) - len(tainted)
         for node, taint in wanted.items():
             is_new = node not in tainted
             if (self.age(node) < 0 or self.seen[node].taint != taint) and (room > 0 or not is_new):
                 room -= is_new
-                self._start(node, taint)
+                changes[node] = taint
+        self._queue = deque(change for change in changes.items() if self._is_due(*change))
+        self._start_writes()
 
     async def lift_all(self) -> None:
         """Remove every taint, and return when the watch shows that none is left."""
@@ -128,15 +130,18 @@ class NodeTaints:
         """Cancel the writes in flight, and start no more."""
         await self._tasks.close()
 
-    def _start(self, node: str, taint: Taint | None) -> None:
+    def _is_due(self, node: str, taint: Taint | None) -> bool:
         last = self._written.get(node)
-        if node in self._writing or len(self._writing) >= _MOST_WRITES or (last is not None and last[0] == taint):
-            return
-        self._writing.add(node)
-        self._written[node] = taint, self._clock()
-        if taint is not None and node not in self.seen:
-            self._unconfirmed.add(node)
-        self._tasks.start(self._write(node, taint))
+        return node not in self._writing and (last is None or last[0] != taint)
+
+    def _start_writes(self) -> None:
+        while self._queue and len(self._writing) < _MOST_WRITES:
+            node, taint = self._queue.popleft()
+            self._writing.add(node)
+            self._written[node] = taint, self._clock()
+            if taint is not None and node not in self.seen:
+                self._unconfirmed.add(node)
+            self._tasks.start(self._write(node, taint))
 
     async def _write(self, node: str, taint: Taint | None) -> None:
         try:
@@ -153,6 +158,7 @@ class NodeTaints:
         finally:
             self._writing.discard(node)
             self._written[node] = taint, self._clock()
+        self._start_writes()
 
     def _failed(self, node: str, taint: Taint | None, error: Exception) -> None:
         if not (isinstance(error, ApiError) and error.status in _REFUSALS):
@@ -166,3 +172,4 @@ class NodeTaints:
             )
         self.refused, self._denied_until = True, self._clock() + _DENIAL
         self._unconfirmed.discard(node)
+        self._queue.clear()

@@ -9,7 +9,7 @@ from scheduler.client.errors import ApiError
 from scheduler.client.kinds import NODES
 from scheduler.cycle.reservations.holds import Request
 from scheduler.cycle.reservations.keeper import ADOPTION, PATIENCE
-from tests.builders import node, pod
+from tests.builders import expression, node, pod, term
 from tests.cycle.reservations.rig import BACKLOG, TIMEOUT, full_nodes, running, urgent
 from tests.cycle.rig import PROFILE
 from tests.cycle.rivals.rig import rival, unschedulable, yielding
@@ -229,3 +229,22 @@ async def test_another_source_can_hold_a_node_for_hours(reserving):
     rig.end("large")
     await rig.steps(6)
     assert rig.tainted == []
+
+
+async def test_a_source_that_fails_does_not_keep_other_reservations_from_ending(reserved, caplog):
+    reserved.reservations.sources[0].requests = lambda limit: 1 / 0
+    reserved.end("p")
+    await reserved.steps(6)
+    assert (reserved.tainted, "failed (starvation)" in caplog.text) == ([], True)
+
+
+async def test_one_update_writes_more_taints_than_are_in_flight_at_once(reserving):
+    rig = reserving(*full_nodes(60), BACKLOG, *(urgent(f"p{i}", f"n{i}") for i in range(40)), percent=100)
+    await rig.step()
+    assert len(rig.tainted) == 40
+
+
+async def test_a_rival_with_an_invalid_affinity_is_none(reserving):
+    rig = reserving(*full_nodes(2), BACKLOG.requires_node(term(expression("size", "Gt", "big"))), URGENT)
+    await rig.steps()
+    assert rig.evicted == {"old0": False}

@@ -4,6 +4,7 @@ import pytest
 
 from scheduler.api.times import format_time
 from tests.builders import node, pod, pod_term
+from tests.contrib.coscheduling import rig as coscheduling
 from tests.cycle.group.rig import GroupRig
 from tests.cycle.reservations.rig import BACKLOG, TIMEOUT, full_nodes, patient, running
 from tests.cycle.rivals.rig import rival, unschedulable, yielding
@@ -156,3 +157,14 @@ async def test_a_pod_that_loses_its_device_while_it_yields(reserving):
     rig.put(theirs.on("n"))
     await rig.steps(3)
     assert rig.tainted == ["n"]
+
+
+async def test_an_invalid_or_missing_group_holds_nothing(reserving, caplog):
+    invalid = {**coscheduling.group("g", 1), "spec": {"minMember": "one"}}
+    inner, volcano = coscheduling.Rig(invalid), GroupRig()
+    rigs = [reserving(*full_nodes(4), BACKLOG, rig=one) for one in (inner, volcano)]
+    inner.put(coscheduling.pod("p", "g", priority=100, preemptionPolicy="Never"))
+    rigs[1].put(unschedulable(patient("ungrouped").scheduler("volcano")))
+    for rig in rigs:
+        await lose(rig, 3)
+    assert ([rig.tainted for rig in rigs], "Collecting" in caplog.text) == ([[], []], False)
