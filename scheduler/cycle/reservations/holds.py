@@ -46,13 +46,13 @@ class Request(NamedTuple):
 class Source(Protocol):
     """A reason to reserve nodes. A node stays reserved while its source asks for it, for at most `timeout` seconds.
 
-    The nodes of a `revocable` source are granted one by one, and are taken back when others have a better right to
-    the limit. Otherwise a holder gets all its nodes or none, and keeps them.
+    A holder gets all its nodes or none, and keeps them, unless the source is `speculative`. Those nodes are reserved
+    only against a backlog, are granted one by one, and are taken back when others have a better right to the limit.
     """
 
     cause: str
     timeout: float
-    revocable: bool
+    speculative: bool
 
     @property
     def idle(self) -> bool:
@@ -69,6 +69,7 @@ class Source(Protocol):
 class Entry:
     """One node of a hold. The times are in seconds since the epoch.
 
+    - `revocable`: whether it is granted alone, and only while no other entry needs its place under the limit.
     - `asked_at`: when its source last asked for it. `wanted_at`: when it last had a rival too.
     - `granted_at`: when it began to count against the limit, or None if it does not.
     - `linger_until`: when it ends, if it is no longer wanted.
@@ -77,6 +78,7 @@ class Entry:
 
     request: Request
     source: Source
+    revocable: bool
     asked_at: float
     wanted_at: float = -math.inf
     granted_at: float | None = None
@@ -107,6 +109,10 @@ class Hold:
     def granted(self) -> list[Entry]:
         """Return the entries that count against the limit."""
         return [entry for entry in self.entries.values() if entry.granted_at is not None]
+
+    def keeps_any(self) -> bool:
+        """Return whether it has a node that cannot be taken back."""
+        return any(not entry.revocable for entry in self.granted())
 
     def waiting(self, now: float) -> list[Entry]:
         """Return the entries that need a taint and are not granted."""

@@ -17,7 +17,7 @@ from scheduler.cycle.reservations.limits import Limits
 from scheduler.cycle.reservations.nominated import NominatedNodes
 from scheduler.cycle.reservations.offers import Offers
 from scheduler.cycle.reservations.reports import Reports
-from scheduler.cycle.reservations.rivalry import has_rival, is_replaced_by_rival
+from scheduler.cycle.reservations.rivalry import has_rival, has_spare_room, is_replaced_by_rival
 from scheduler.cycle.reservations.starvation import StarvedPods
 from scheduler.cycle.reservations.taints import NodeTaints
 from scheduler.cycle.reserver import Reservation, Reserver
@@ -245,7 +245,8 @@ class Reservations(Reserver):
             hold = self._holds.get(holder) or self._holds.setdefault(holder, Hold(holder, request.pod))
             entry = hold.entries.get(request.node)
             if entry is None or entry.source is not source:
-                entry = hold.entries[request.node] = Entry(request, source, now)
+                revocable = source.speculative or (bool(holder.api_group) and has_spare_room(self._state, request))
+                entry = hold.entries[request.node] = Entry(request, source, revocable, now)
                 if request.node in (self._inherited or ()) and (seen := self.taints.seen.get(request.node)):
                     entry.granted_at, entry.wanted_at = seen.added, now
             entry.request, entry.asked_at = request, now
@@ -264,7 +265,7 @@ class Reservations(Reserver):
         for node, entry in list(hold.entries.items()):
             checkpoint()
             asked = entry.asked_at == now
-            if asked and not entry.expired and has_rival(self._state, self._rivals, self._own, hold, entry.request):
+            if asked and not entry.expired and has_rival(self._state, self._rivals, self._own, hold, entry):
                 entry.wanted_at = now
             entry.linger_until = math.inf if entry.wanted_at == now else min(entry.linger_until, now + LINGER)
             lingers = entry.granted_at is not None and self.active and now < entry.linger_until
@@ -343,7 +344,10 @@ class Reservations(Reserver):
 
     def _seal(self, hold: Hold, now: float) -> bool:
         """Return whether all nodes of a holder that need the taint have it, and if so, record that."""
-        needed = {node: one for node, one in hold.entries.items() if one.wanted_at == now and not one.source.revocable}
+        wanted = {
+            node: one for node, one in hold.entries.items() if one.wanted_at == now and not one.source.speculative
+        }
+        needed = {node: one for node, one in wanted.items() if not one.revocable or one.granted_at is not None}
         if ready := all(entry.expired or self._is_in_place(entry, SETTLE) for entry in needed.values()):
             hold.sealed.update(needed)
         return ready

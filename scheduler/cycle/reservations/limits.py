@@ -35,17 +35,17 @@ class Limits:
 
     def grant(self, holds: Collection[Hold], nodes: int, now: float, is_binding: Callable[[str], bool]) -> None:
         """Set or clear `granted_at` of the entries. A node on which a pod `is_binding` is not taken back."""
-        if self._oversized is not None and not self._oversized.granted():
+        if self._oversized is not None and not self._oversized.keeps_any():
             self._oversized, self._pause_until = None, 2 * now - self._oversized_since
         ledger = _Ledger(self.most(nodes))
         revocable: list[Entry] = []
         for hold in holds:
-            for entry in hold.granted() if hold is not self._oversized else ():
-                if entry.source.revocable and entry.wanted_at == now and not is_binding(entry.request.node):
+            for entry in hold.granted():
+                if entry.revocable and entry.wanted_at == now and not is_binding(entry.request.node):
                     revocable.append(entry)
-                else:
+                elif hold is not self._oversized:
                     ledger.add(entry)
-            revocable += (entry for entry in hold.waiting(now) if entry.source.revocable)
+            revocable += (entry for entry in hold.waiting(now) if entry.revocable)
         self._grant_whole(holds, ledger, now)
         for entry in _in_turns(revocable):
             if ledger.has_room([entry]):
@@ -56,7 +56,7 @@ class Limits:
 
     def _grant_whole(self, holds: Iterable[Hold], ledger: _Ledger, now: float) -> None:
         """Give holders all their nodes or none, beginning with the namespaces that have the fewest."""
-        waiting = {hold: [entry for entry in hold.waiting(now) if not entry.source.revocable] for hold in holds}
+        waiting = {hold: [entry for entry in hold.waiting(now) if not entry.revocable] for hold in holds}
         asking = filter(waiting.get, waiting)
         for hold in sorted(asking, key=lambda one: (ledger.count(one.holder.namespace), queue_order(one.pod))):
             entries = waiting[hold]
@@ -70,7 +70,7 @@ class Limits:
 
     def _exceed(self, hold: Hold, too_large: bool, now: float) -> bool:
         """Return whether a holder may exceed the limits. Gangs with some of their nodes could block each other."""
-        needs_it = bool(hold.holder.api_group) and (too_large or bool(hold.granted()))
+        needs_it = bool(hold.holder.api_group) and (too_large or hold.keeps_any())
         if needs_it and self._oversized is None and now >= self._pause_until:
             self._oversized, self._oversized_since = hold, now
         return hold is self._oversized
@@ -87,7 +87,7 @@ class _Ledger:
 
     def add(self, entry: Entry) -> None:
         self._nodes.add(entry.request.node)
-        if not entry.source.revocable:
+        if not entry.revocable:
             self._kept[entry.request.pod.namespace].add(entry.request.node)
 
     def count(self, namespace: str) -> int:

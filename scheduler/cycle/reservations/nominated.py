@@ -19,7 +19,7 @@ class NominatedNodes:
     """The `Source` for preemptors. Every kind of preemption nominates, and a new leader reads the same nominations."""
 
     cause = PREEMPTION
-    revocable = False
+    speculative = False
 
     def __init__(self, scheduler: Scheduler, timeout: float) -> None:
         self._scheduler = scheduler

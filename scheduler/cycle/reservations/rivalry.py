@@ -6,14 +6,14 @@ from itertools import islice
 from typing import TYPE_CHECKING
 
 from scheduler.api.owners import controller_of
-from scheduler.cycle.rivals.contention import MOST_KINDS, admits, places_on, tolerates_reservation
+from scheduler.cycle.rivals.contention import MOST_KINDS, admits, needs_devices, places_on, tolerates_reservation
 
 if TYPE_CHECKING:
     from collections.abc import Container
 
     from scheduler.cache.pods import PodInfo
     from scheduler.cache.state import ClusterState
-    from scheduler.cycle.reservations.holds import Hold, Request
+    from scheduler.cycle.reservations.holds import Entry, Hold, Request
     from scheduler.cycle.rivals.pending import PendingRivals
 
 
@@ -23,8 +23,20 @@ def is_replaced_by_rival(victim: PodInfo, own: Container[str]) -> bool:
     return is_controlled and victim.scheduler_name not in own and not tolerates_reservation(victim)
 
 
-def has_rival(state: ClusterState, pending: PendingRivals, own: Container[str], hold: Hold, request: Request) -> bool:
+def has_spare_room(state: ClusterState, request: Request) -> bool:
+    """Return whether a node has room for more pods like the requested one than are nominated to it.
+
+    A taint there costs other tenants more than the holder takes, so a gang may not exceed the limit with such nodes.
+    """
+    row = state.nodes.rows.get(request.node)
+    if row is None or needs_devices(state, request.pod):
+        return False
+    return places_on(state, request.pod, row) > len(state.nominations.on_node(request.node))
+
+
+def has_rival(state: ClusterState, pending: PendingRivals, own: Container[str], hold: Hold, entry: Entry) -> bool:
     """Return whether the taint would keep a pod from the requested room that is not more important than the holder."""
+    request = entry.request
     row = state.nodes.rows.get(request.node)
     if row is None:
         return False
@@ -38,7 +50,8 @@ def has_rival(state: ClusterState, pending: PendingRivals, own: Container[str], 
     if hold.replaced:
         return True
     node, priority = state.nodes.node(row), request.pod.priority
-    behind = (rivals.pod for rivals in pending.on(request.node) if rivals.pod.priority <= priority)
+    kinds = (rivals for rivals in pending.on(request.node) if not (rivals.fresh and entry.source.speculative))
+    behind = (rivals.pod for rivals in kinds if rivals.pod.priority <= priority)
     for number, pod in enumerate(islice(behind, MOST_KINDS + 1)):
         if number == MOST_KINDS:
             return True

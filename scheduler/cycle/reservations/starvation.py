@@ -61,7 +61,7 @@ class StarvedPods:
     """The `Source` for pods that another scheduler's pods overtake. Report those schedulers' binds to `losses`."""
 
     cause = STARVATION
-    revocable = True
+    speculative = True
 
     def __init__(self, scheduler: Scheduler, timeout: float, clock: Callable[[], float]) -> None:
         self._scheduler = scheduler

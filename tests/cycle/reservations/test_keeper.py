@@ -216,7 +216,7 @@ async def test_nothing_is_evicted_for_a_pod_that_is_deleted_while_it_waits(reser
 
 async def test_another_source_can_hold_a_node_for_hours(reserving):
     class Backfill:
-        cause, timeout, revocable, idle = "backfill", 36_000.0, False, False
+        cause, timeout, speculative, idle = "backfill", 36_000.0, False, False
 
         def requests(self, limit):
             return [Request(one, "n1", [one.uid for one in state.pods]) for one in rig.scheduler.unscheduled]

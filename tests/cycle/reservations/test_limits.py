@@ -3,6 +3,7 @@
 import pytest
 
 from scheduler.cycle.reservations.limits import Limits
+from tests.builders import node
 from tests.cycle.reservations.rig import BACKLOG, full_nodes, patient, running, urgent
 from tests.gangs.rig import GangRig, members
 
@@ -33,11 +34,11 @@ async def test_all_preemptors_get_their_turn(reserving):
     assert [rig.node_of(f"p{i}") for i in range(8)] == [f"n{i}" for i in range(8)]
 
 
-async def starve(rig, node):
+async def starve(rig, name):
     rig.put(BACKLOG.uid("taker").set("metadata.name", "taker"))
     await rig.step()
-    rig.end(f"old{node[1:]}")
-    rig.put(running("taker", node).uid("taker"))
+    rig.end(f"old{name[1:]}")
+    rig.put(running("taker", name).uid("taker"))
     await rig.steps(2)
 
 
@@ -69,3 +70,13 @@ async def test_one_gang_at_a_time_exceeds_the_limit_and_the_next_waits_as_long(r
     await rig.step(14)
     await rig.steps()
     assert (len(rig.tainted), list(rig.evicted.values())) == (4, [True] * 8)
+
+
+async def test_a_gang_of_small_pods_cannot_close_nodes_that_have_room(reserving):
+    gangs = GangRig()
+    gangs.group("g", 8, priority=100)
+    nodes = [node(f"n{i}").capacity(cpu="64") for i in range(8)]
+    victims = [running(f"old{i}", f"n{i}").host_port(80).owned_by("StatefulSet", "old") for i in range(8)]
+    rig = reserving(*nodes, *victims, *(one.host_port(80) for one in members("g", 8, 100)), rig=gangs)
+    await rig.steps()
+    assert (len(rig.tainted), sorted(rig.evicted.values())) == (4, [False] * 4 + [True] * 4)

@@ -77,8 +77,8 @@ async def test_only_room_that_it_could_have_used_and_was_first_for_is_a_loss(res
     assert bool(rig.tainted) is reserved
 
 
-async def test_without_a_rival_left_nothing_is_written(reserving):
-    rig = reserving(*full_nodes(4), patient("p"))
+async def test_without_a_backlog_nothing_is_written(reserving):
+    rig = reserving(*full_nodes(4), patient("p"), rival("undecided"))
     await lose(rig, 3)
     assert rig.patches == 0
 
