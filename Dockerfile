@@ -1,4 +1,4 @@
-# Builds with no more than this folder: docker build -t berth:0.1.0 .
+# Builds with no more than this folder: docker build -t berth .
 ARG PYTHON_VERSION=3.13
 
 # Not the slim one: it has the C compiler for scheduler/kernels.
@@ -26,7 +26,7 @@ RUN pip wheel --no-deps --no-build-isolation --no-index --wheel-dir /dist . \
 
 FROM python:${PYTHON_VERSION}-slim
 LABEL org.opencontainers.image.title="berth" \
-      org.opencontainers.image.description="A Kubernetes scheduler: kube-scheduler's decisions, every node scored, every decision explained" \
+      org.opencontainers.image.description="A Kubernetes scheduler: kube-scheduler's filters and scores, every node scored, every decision explained" \
       org.opencontainers.image.licenses="Apache-2.0" \
       org.opencontainers.image.version="0.1.0"
 # The base image has no bytecode for the standard library. Berth imports none of the excluded packages.

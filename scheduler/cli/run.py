@@ -53,7 +53,7 @@ examples:
 SIGTERM and SIGINT shut down gracefully: scheduling stops, in-flight binds finish, the lease is released. A second
 signal exits immediately. Exit codes: 0 graceful shutdown, 1 failure or lease lost, 2 invalid configuration.
 
-documentation: docs/operations.md, docs/configuration.md
+documentation: docs/operations.md and docs/configuration.md in Berth's source repository
 """
 
 _SELF_CHECK_VARIABLE = "BERTH_SELF_CHECK"

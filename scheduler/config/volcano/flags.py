@@ -12,7 +12,7 @@ AUTO: Final = "auto"
 
 def add_volcano_flags(parser: argparse.ArgumentParser) -> None:
     """Add the flags that `berth run` and `berth config` share."""
-    group = parser.add_argument_group("Volcano flags (docs/volcano.md)")
+    group = parser.add_argument_group("Volcano flags (docs/volcano.md in Berth's source repository)")
     group.add_argument(
         "--volcano-conf",
         metavar="FILE",
