@@ -456,6 +456,7 @@ rules:
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
+
 ---
 # Source: berth/templates/rbac.yaml
 # What `berth explain` and `berth pending` need: to read decisions, ...
@@ -473,6 +474,7 @@ metadata:
 rules:
   - nonResourceURLs: ["/explain/v1/*", /page]
     verbs: [get]
+
 ---
 # Source: berth/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -494,6 +496,7 @@ subjects:
   - kind: ServiceAccount
     name: berth
     namespace: kube-system
+
 ---
 # Source: berth/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -517,6 +520,7 @@ rules:
     resources: [leases]
     resourceNames: ["berth"]
     verbs: [get, update]
+
 ---
 # Source: berth/templates/rbac.yaml
 # ... and to find the leader and have its port forwarded.
@@ -568,6 +572,7 @@ subjects:
   - kind: ServiceAccount
     name: berth
     namespace: kube-system
+
 ---
 # Source: berth/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -590,6 +595,7 @@ subjects:
   - kind: ServiceAccount
     name: berth
     namespace: kube-system
+
 ---
 # Source: berth/templates/service.yaml
 apiVersion: v1
@@ -781,6 +787,7 @@ spec:
           resources: [leases]
           verbs: [get, create, update]
           namespaces: ["kube-system"]
+
 ---
 # Source: berth/templates/flowschema.yaml
 # Other requests are queued like kube-scheduler's, fairly between namespaces. The precedence is just ahead of the
@@ -874,6 +881,7 @@ spec:
         a.all(k, k in ["taints"] || (k in b && a[k] == b[k]))))
       message: Berth may not change a node's spec; see the chart's value reservations.admissionPolicy
       reason: Forbidden
+
 ---
 # Source: berth/templates/admissionpolicy.yaml
 apiVersion: admissionregistration.k8s.io/v1
