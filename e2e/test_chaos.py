@@ -10,7 +10,7 @@ import pytest
 from e2e.chaos import checker, lost_room, tenant
 from e2e.chaos.__main__ import main
 from e2e.chaos.faults import KINDS, NEIGHBORS
-from e2e.chaos.history import RIVAL, Audit, Gang, Lease, Pod, Write
+from e2e.chaos.history import PREEMPTOR, RIVAL, Audit, Gang, Lease, Node, Pod, Write
 from e2e.chaos.runner import Plan, count_faults, run
 
 if TYPE_CHECKING:
@@ -42,6 +42,8 @@ def test_random_faults_cause_no_violation(tmp_path: Path):
     queues = {record.queue for record in history if isinstance(record, Gang) and record.name in bound}
     assert queues == {"train", "batch", "in-tree", "coscheduling", "vgpu"}
     assert any(isinstance(record, Pod) and record.driver and record.node for record in history)
+    reserved = {record.name for record in history if isinstance(record, Node) and record.reservation}
+    assert any(isinstance(record, Pod) and record.role == PREEMPTOR and record.node in reserved for record in history)
     assert [record for record in history if isinstance(record, Audit)][-1].gauges["pending"] == 0
 
 
@@ -57,6 +59,18 @@ def test_lost_room_and_a_misbehaving_tenant_cause_no_violation(tmp_path: Path):
 def test_the_run_fails_without_the_last_check_before_a_bind(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     assert main(["--no-bind-check", "--faults=12", f"--output={tmp_path}", "--kinds", *lost_room.FAULTS]) == 1
     assert f"{checker.ROOM_GONE}: berth-" in capsys.readouterr().out
+
+
+@pytest.mark.long
+def test_the_run_fails_if_preemptors_reserve_nothing(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
+    assert main(["--no-reservations", "--faults=50", "--kinds=request-429", f"--output={tmp_path}"]) == 1
+    assert f"{checker.UNRESERVED_ROOM}: " in capsys.readouterr().out
+
+
+@pytest.mark.long
+def test_the_run_fails_if_taints_are_written_without_a_precondition(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
+    assert main(["--no-precondition", "--faults=5", "--kinds=taint-conflict", f"--output={tmp_path}"]) == 1
+    assert f"{checker.LOST_TAINT}: " in capsys.readouterr().out
 
 
 def test_the_run_fails_with_the_fence_switched_off(tmp_path: Path, capsys: pytest.CaptureFixture[str]):

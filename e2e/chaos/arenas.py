@@ -34,6 +34,16 @@ _TICK = 0.25
 _FINISH_CHANCE = 0.15
 
 
+def pod_group(kind: str, name: str, namespace: str, members: int) -> dict[str, Any]:
+    """Return the manifest of an urgent gang's PodGroup, of one of the kinds in `API_VERSIONS`."""
+    if kind == IN_TREE:
+        spec = {"schedulingPolicy": {"gang": {"minCount": members}}, "priorityClassName": PRIORITY_CLASS}
+    else:
+        spec = {"minMember": members, "scheduleTimeoutSeconds": _PERMIT_TIMEOUT}
+    metadata = {"name": name, "namespace": namespace}
+    return {"apiVersion": API_VERSIONS[kind], "kind": "PodGroup", "metadata": metadata, "spec": spec}
+
+
 class Arena:
     """Creates and deletes the gangs of one kind. With `grouped=False` the members do not name their PodGroup."""
 
@@ -59,9 +69,9 @@ class Arena:
     async def set_up(self) -> None:
         """Create the nodes."""
         self._history.append(Queue(time.monotonic(), self._kind, {"cpu": 1000 * _NODES * _NODE_CPU}, arena=True))
-        reserved = {"labels": {ARENA: self._kind}, "taints": [{"key": ARENA, "effect": "NoSchedule"}]}
+        dedicated = {"labels": {ARENA: self._kind}, "taints": [{"key": ARENA, "effect": "NoSchedule"}]}
         for number in range(_NODES):
-            await retry(self._api.create, node(f"{ARENA}-{self._kind}-{number}", cpu=str(_NODE_CPU), **reserved))
+            await retry(self._api.create, node(f"{ARENA}-{self._kind}-{number}", cpu=str(_NODE_CPU), **dedicated))
 
     async def churn(self, stop: asyncio.Event, rng: random.Random) -> None:
         """Replace fully bound gangs until `stop` is set."""
@@ -89,12 +99,7 @@ class Arena:
         self._gangs += names
 
     def _group(self, name: str) -> dict[str, Any]:
-        if self._kind == IN_TREE:
-            spec = {"schedulingPolicy": {"gang": {"minCount": _MEMBERS}}, "priorityClassName": PRIORITY_CLASS}
-        else:
-            spec = {"minMember": _MEMBERS, "scheduleTimeoutSeconds": _PERMIT_TIMEOUT}
-        metadata = {"name": name, "namespace": "default"}
-        return {"apiVersion": self.api_version, "kind": "PodGroup", "metadata": metadata, "spec": spec}
+        return pod_group(self._kind, name, "default", _MEMBERS)
 
     def _member(self, gang: str) -> dict[str, Any]:
         pod = self._workload.new_pod(

@@ -7,7 +7,15 @@ from collections import defaultdict
 from typing import TYPE_CHECKING, NamedTuple
 
 from e2e.chaos.device_checker import DOUBLE_ALLOCATION, MISSING_DEVICE, DeviceReplay
-from e2e.chaos.history import Audit, Exit, Gang, Lease, Pod, Queue, Unhandled, Write
+from e2e.chaos.history import Audit, Exit, Gang, Lease, Pod, Queue, TaskFailed, Unhandled, Write
+from e2e.chaos.reservation_checker import (
+    LEFTOVER_TAINT,
+    LOST_TAINT,
+    NODE_CHANGED,
+    UNBOUND_PREEMPTOR,
+    UNRESERVED_ROOM,
+    ReservationReplay,
+)
 from e2e.chaos.room_checker import OVERCOMMIT, ROOM_GONE, RoomReplay
 from e2e.chaos.share_checker import DOUBLE_SHARE, WRONG_SHARE, ShareReplay
 
@@ -24,6 +32,7 @@ STALE_CACHE = "stale cache"
 STALE_CONDITION = "stale condition"
 NO_LEADER = "no leader"
 CRASH = "crash"
+FAILED_TASK = "background task failed"
 PARTIAL_GANG = "partial gang"
 OVERTAKEN_GANG = "overtaken gang"
 BLOCKED_GANGS = "gangs block each other"
@@ -39,6 +48,7 @@ CHECKS = (
     STALE_CONDITION,
     NO_LEADER,
     CRASH,
+    FAILED_TASK,
     PARTIAL_GANG,
     OVERTAKEN_GANG,
     BLOCKED_GANGS,
@@ -47,6 +57,11 @@ CHECKS = (
     MISSING_DEVICE,
     DOUBLE_SHARE,
     WRONG_SHARE,
+    LEFTOVER_TAINT,
+    LOST_TAINT,
+    NODE_CHANGED,
+    UNRESERVED_ROOM,
+    UNBOUND_PREEMPTOR,
 )
 
 
@@ -58,11 +73,41 @@ class Violation(NamedTuple):
     detail: str
 
 
+class Checker:
+    """Follows a growing history, and reads each record once.
+
+    It shares an event loop with the proxy. Replaying a long history would hold up the leader's renewals for seconds.
+    """
+
+    def __init__(self, history: History) -> None:
+        self.room = RoomReplay()
+        self.reservations = ReservationReplay(self.room)
+        devices = DeviceReplay()
+        others = (_Replay(devices, self.room), _GangReplay(), ShareReplay(), self.reservations)
+        self._replays = (devices, self.room, *others)
+        self._history = history
+        self._position = 0
+        self._violations: list[Violation] = []
+
+    def advance(self) -> list[Violation]:
+        """Read the new records, and return all violations so far, oldest first."""
+        for record in self._history[self._position :]:
+            self._violations += self._apply(record)
+        self._position = len(self._history)
+        return list(self._violations)
+
+    def preview(self, audit: Audit) -> list[Violation]:
+        """Return the violations that this audit would add to the history. An audit changes no replay."""
+        self.advance()
+        return self._apply(audit)
+
+    def _apply(self, record: Record) -> list[Violation]:
+        return [_violation(record, *found) for replay in self._replays for found in replay.apply(record)]
+
+
 def check(history: History) -> list[Violation]:
     """Return all violations in the history, oldest first."""
-    devices, room = DeviceReplay(), RoomReplay()
-    replays = (devices, room, _Replay(devices, room), _GangReplay(), ShareReplay())
-    return [_violation(record, *found) for record in history for replay in replays for found in replay.apply(record)]
+    return Checker(history).advance()
 
 
 def count_races(history: History) -> int:
@@ -105,11 +150,13 @@ class _Replay:
                 yield CRASH, f"{record.process} exited with code {record.code}"
             case Unhandled():
                 yield CRASH, f"{record.process} logged: {record.line}"
+            case TaskFailed():
+                yield FAILED_TASK, f"{record.process} logged: {record.line}"
 
     def _audit(self, audit: Audit) -> Iterator[tuple[str, str]]:
         room = self._room
         nodes = [node for node in room.nodes.values() if not node.deleted]
-        usable = [node for node in nodes if not node.closed and not node.reserved]
+        usable = [node for node in nodes if not node.closed and not node.dedicated]
         pending = [pod for pod in room.pods.values() if not pod.node and not pod.gang and not pod.role]
         for pod in filter(self._devices.can_serve, pending):
             if fitting := [node.name for node in usable if room.fits(pod, node)]:

@@ -7,20 +7,18 @@ from __future__ import annotations
 
 import asyncio
 import json
-import signal
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from e2e import devices
-from e2e.chaos import extender, lost_room, tenant
+from e2e.chaos import disruptions, extender, full_pool, lost_room, tenant
 from e2e.chaos.arenas import API_VERSIONS
 from e2e.chaos.connections import Http2
 from e2e.chaos.deployment import LEASE_DURATION, RENEW_DEADLINE
 from e2e.chaos.history import Write
 from e2e.chaos.proxy import Rule
-from e2e.chaos.replicas import TERMINATION_GRACE
 from e2e.chaos.store import EXTREME
-from e2e.chaos.tasks import eventually, installed
+from e2e.chaos.tasks import FAULT, eventually, installed
 from e2e.chaos.workload import NODES, PODS
 
 if TYPE_CHECKING:
@@ -28,14 +26,12 @@ if TYPE_CHECKING:
     from random import Random
 
     from e2e.chaos.connections import Request
-    from e2e.chaos.replicas import Replica
     from e2e.chaos.world import World
 
     Action = Callable[[World, Random, Request], Awaitable[None]]
 
 _PATIENCE = 6.0
 """Seconds that a fault waits for a request or event to act on."""
-_TAKEOVER = 60.0
 _LATEST_WRITE = (LEASE_DURATION - RENEW_DEADLINE) / 2
 """A lease cannot protect against a write that stays in flight for longer than leaseDuration - renewDeadline."""
 _CORE_WATCHES = (
@@ -87,6 +83,12 @@ async def _overtake(world: World, rng: Random, request: Request) -> None:
     await world.proxy.forward(request)
 
 
+async def _taint_first(world: World, rng: Random, request: Request) -> None:
+    """Change the node's taints between Berth's read and its write."""
+    await world.pool.toggle_foreign_taint(request.path.rpartition("/")[2])
+    await world.proxy.forward(request)
+
+
 async def _go_away(world: World, rng: Random, request: Request) -> None:
     request.connection.go_away(request.stream)
 
@@ -103,7 +105,7 @@ def _is_status_patch(request: Request) -> bool:
 
 
 def _is_pod_request(request: Request) -> bool:
-    return request.path.startswith(PODS)
+    return request.path.startswith((PODS, full_pool.PODS))
 
 
 def _is_claim_request(request: Request) -> bool:
@@ -116,6 +118,10 @@ def _is_claim_write(request: Request) -> bool:
 
 def _is_claim_update(request: Request) -> bool:
     return request.method in ("PUT", "PATCH") and _is_claim_request(request)
+
+
+def _is_taint_patch(request: Request) -> bool:
+    return request.is_write and request.path.startswith(NODES) and b'"taints"' in request.body
 
 
 def _is_http2_write(request: Request) -> bool:
@@ -139,7 +145,7 @@ async def _cut_connections(world: World, rng: Random) -> bool:
     if not world.proxy.connections:
         return False
     process = rng.choice(world.proxy.connections).process
-    world.proxy.disturb_lease(process)
+    world.proxy.disturb_lease(process, FAULT.get())
     for connection in world.proxy.connections:
         if connection.process == process:
             connection.cut()
@@ -259,64 +265,45 @@ async def _block_log(world: World, rng: Random) -> bool:
     return any(write.process == leader.name and write.request.endswith("/binding") for write in writes)
 
 
+# Reservations
+
+
+async def _change_foreign_taint(world: World, rng: Random) -> bool:
+    """Add and remove another writer's taint on a node, from its reservation until after that is due to end."""
+    if (holder := await world.pool.next_holder()) is None:
+        return False
+    changed = False
+    for _ in range(rng.randint(4, 12)):
+        changed |= await world.pool.toggle_foreign_taint(holder.nominated)
+        await asyncio.sleep(rng.uniform(0, 0.8))
+    return changed
+
+
+async def _delete_holder(world: World, rng: Random) -> bool:
+    async with world.pool.stalled_preemption() as holder:
+        return holder is not None and await world.pool.withdraw(holder.name)
+
+
+async def _remove_reservation(world: World, rng: Random) -> bool:
+    async with world.pool.stalled_preemption() as holder:
+        return holder is not None and await world.pool.remove_reservation(holder.nominated)
+
+
+async def _while_reserved(inject: Callable[[World, Random], Awaitable[bool]], world: World, rng: Random) -> bool:
+    """Inject a fault while a node is reserved. Its victims end at a random time before or after the takeover."""
+    async with asyncio.TaskGroup() as group, world.pool.stalled_preemption() as holder:
+        if holder is None:
+            return False
+        fault = group.create_task(inject(world, rng))
+        await asyncio.sleep(rng.uniform(2, 2 * LEASE_DURATION))
+    return fault.result()
+
+
 # The tenant
 
 
 async def _misbehave(name: str, world: World, rng: Random) -> bool:
     return await world.tenant.misbehave(name)
-
-
-# Disruptions
-
-
-async def _busy_leader(world: World, rng: Random) -> Replica | None:
-    """Replace most pods, so that binds queue at the rate limiter, and return the leader."""
-    world.gangs.finish_all()
-    await asyncio.gather(*(arena.finish_bound() for arena in world.arenas))
-    await world.workload.finish_pods(rng.randint(40, 80))
-    await asyncio.sleep(rng.uniform(0.2, 0.8))
-    return world.replicas.leader
-
-
-async def _takeover(world: World, leader: Replica) -> bool:
-    return await eventually(lambda: world.replicas.leader not in (leader, None), _TAKEOVER)
-
-
-async def _deny_lease(action: Action, world: World, rng: Random) -> bool:
-    if (leader := world.replicas.leader) is None:
-        return False
-    rule = Rule(lambda one: one.is_lease and one.connection.process == leader.name, partial(action, world, rng))
-    with installed(world.proxy.rules, rule):
-        await asyncio.sleep(rng.uniform(0.3, 0.7) * RENEW_DEADLINE)
-        await _busy_leader(world, rng)
-        return await _takeover(world, leader) and rule.hits > 0
-
-
-async def _suspend(world: World, rng: Random) -> bool:
-    if (leader := await _busy_leader(world, rng)) is None:
-        return False
-    leader.send(signal.SIGSTOP)
-    deposed = await _takeover(world, leader)
-    await asyncio.sleep(rng.uniform(0, 1))
-    world.proxy.disturb_lease(leader.name)
-    leader.send(signal.SIGCONT)
-    await eventually(lambda: not leader.process.running, _PATIENCE)
-    return deposed
-
-
-async def _terminate(number: signal.Signals, world: World, rng: Random) -> bool:
-    if (leader := await _busy_leader(world, rng)) is None:
-        return False
-    leader.send(number)
-    await eventually(lambda: not leader.process.running, TERMINATION_GRACE)
-    return leader.terminated_by == number
-
-
-async def _restart_apiserver(world: World, rng: Random) -> bool:
-    await _busy_leader(world, rng)
-    async with world.replicas.outage:
-        await asyncio.to_thread(world.cluster.restart_apiserver)
-    return True
 
 
 class Kind(NamedTuple):
@@ -327,12 +314,15 @@ class Kind(NamedTuple):
 
 
 DISRUPTIONS = {
-    "lease-refused": Kind(1, partial(_deny_lease, partial(_reject, 500))),
-    "lease-hung": Kind(1, partial(_deny_lease, _hang)),
-    "sigstop": Kind(2, _suspend),
-    "sigterm": Kind(1, partial(_terminate, signal.SIGTERM)),
-    "sigkill": Kind(1, partial(_terminate, signal.SIGKILL)),
-    "apiserver-restart": Kind(1, _restart_apiserver),
+    "lease-refused": Kind(1, partial(disruptions.deny_lease, partial(_reject, 500))),
+    "lease-hung": Kind(1, partial(disruptions.deny_lease, _hang)),
+    "sigstop": Kind(2, disruptions.suspend),
+    "sigterm": Kind(1, disruptions.terminate),
+    "sigkill": Kind(1, disruptions.kill),
+    "apiserver-restart": Kind(1, disruptions.restart_apiserver),
+    "sigstop-while-reserved": Kind(1, partial(_while_reserved, disruptions.suspend)),
+    "sigterm-while-reserved": Kind(1, partial(_while_reserved, disruptions.terminate)),
+    "sigkill-while-reserved": Kind(1, partial(_while_reserved, disruptions.kill)),
 }
 """Faults that can end a leader. They run one at a time, overlapped by the transient ones."""
 
@@ -349,6 +339,14 @@ TRANSIENTS = {
     "claim-late-504": Kind(4, partial(_intercept, _is_claim_write, _land_late, 8)),
     "claim-response-lost": Kind(3, partial(_intercept, _is_claim_write, _lose_response, 3)),
     "claim-500": Kind(2, partial(_intercept, _is_claim_request, partial(_reject, 500), 12)),
+    "taint-conflict": Kind(3, partial(_intercept, _is_taint_patch, _taint_first, 4)),
+    "taint-delayed": Kind(1, partial(_intercept, _is_taint_patch, _delay, 4)),
+    "taint-late-504": Kind(2, partial(_intercept, _is_taint_patch, _land_late, 4)),
+    "taint-response-lost": Kind(2, partial(_intercept, _is_taint_patch, _lose_response, 2)),
+    "taint-500": Kind(2, partial(_intercept, _is_taint_patch, partial(_reject, 500), 4)),
+    "foreign-taint": Kind(2, _change_foreign_taint),
+    "holder-deleted": Kind(2, _delete_holder),
+    "reservation-removed": Kind(1, _remove_reservation),
     "goaway": Kind(3, partial(_intercept, _is_http2_write, _go_away, 6)),
     "connections-cut": Kind(1, _cut_connections),
     "watch-cut": Kind(2, _cut_watch),

@@ -9,16 +9,17 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from pathlib import Path
 
-RIVAL, TENANT, STAGED = "rival", "tenant", "staged"
-"""The roles of pods: kube-scheduler's, the misbehaving tenant's, and those that a fault makes wait."""
+RIVAL, TENANT, STAGED, PREEMPTOR = "rival", "tenant", "staged", "preemptor"
+"""The roles of pods: kube-scheduler's, the tenant's, those that a fault makes wait, and Berth's in the full pool."""
 
 
 @dataclass(frozen=True)
 class Node:
     """One revision of a node in etcd. `capacity` is empty for the node that holds extreme pods.
 
-    No pod tolerates the taint of a `tainted` node, and no ordinary pod that of a `reserved` one. `locked` refers to the
-    vGPU lock.
+    No pod tolerates the taint of a `tainted` node, and no ordinary pod that of a `dedicated` one. `locked` refers to
+    the vGPU lock. `reservation` is the value of Berth's taint, `taints` are the others, and `rest` is a digest of all
+    else that Berth may not change. Each update by the harness raises `edits`.
     """
 
     time: float
@@ -27,9 +28,13 @@ class Node:
     cordoned: bool = False
     deleted: bool = False
     tainted: bool = False
-    reserved: bool = False
+    dedicated: bool = False
     revision: int = 0
     locked: bool = False
+    reservation: str = ""
+    taints: tuple[str, ...] = ()
+    rest: str = ""
+    edits: int = 0
 
     @property
     def closed(self) -> str:
@@ -42,7 +47,7 @@ class Pod:
     """One revision of a pod in etcd. `unschedulable` means that it has the condition PodScheduled=False.
 
     A pod that needs a device has a `driver`, and a `claim` once the claim's name is known. One that asks for
-    `vgpu_memory` has the annotation `shares` once it is bound.
+    `vgpu_memory` has the annotation `shares` once it is bound. `nominated` is the nominated node.
     """
 
     time: float
@@ -55,11 +60,12 @@ class Pod:
     driver: str = ""
     claim: str = ""
     role: str = ""
-    nominated: bool = False
+    nominated: str = ""
     terminating: bool = False
     revision: int = 0
     vgpu_memory: int = 0
     shares: str = ""
+    uid: str = ""
 
 
 @dataclass(frozen=True)
@@ -195,6 +201,36 @@ class Unhandled:
 
 
 @dataclass(frozen=True)
+class TaskFailed:
+    """A log line that reports a failed background task."""
+
+    time: float
+    process: str
+    line: str
+
+
+@dataclass(frozen=True)
+class LeaseLost:
+    """The log line "leaderelection lost"."""
+
+    time: float
+    process: str
+
+
+@dataclass(frozen=True)
+class Hindrance:
+    """Something that may have kept a process from renewing its lease, for `seconds` from `time` on.
+
+    `cause` is the name of a fault, or one of those in `lease_losses`.
+    """
+
+    time: float
+    process: str
+    cause: str
+    seconds: float = 0.0
+
+
+@dataclass(frozen=True)
 class Fault:
     """A fault that took effect between `start` and `time`."""
 
@@ -203,9 +239,10 @@ class Fault:
     start: float
 
 
-Record = (
-    Node | Pod | Claim | Pool | Queue | Gang | Write | Bind | Read | Missed | Lease | Audit | Exit | Unhandled | Fault
-)
+_Stored = Node | Pod | Claim | Pool | Queue | Gang
+_Relayed = Write | Bind | Read | Missed | Lease
+_Logged = Unhandled | TaskFailed | LeaseLost
+Record = _Stored | _Relayed | _Logged | Audit | Exit | Hindrance | Fault
 History = list[Record]
 
 

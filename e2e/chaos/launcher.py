@@ -5,14 +5,16 @@ This is the only module of the package that imports the scheduler.
 
 from __future__ import annotations
 
+import json
 import math
 import sys
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from scheduler.app import service
 from scheduler.app.leadership import Leadership
 from scheduler.cli.main import main
+from scheduler.client.transport.session import Session
 from scheduler.cycle.bind_check import BindCheck
 from scheduler.devices import usage
 from scheduler.framework.interface import PreEnqueuePlugin
@@ -41,6 +43,11 @@ class Raising(PreEnqueuePlugin):
 def _shorten_watch_timers() -> None:
     """Detect a dead watch within seconds, which keeps audits short."""
     service.WatchSettings = partial(service.WatchSettings, shortest=3, longest=5, margin=2)
+
+
+def _report_short_stalls() -> None:
+    """Log the stack of an event loop that has been blocked for 1 s, since the short lease does not survive 5 s."""
+    service.Watchdog = partial(service.Watchdog, tick=0.2)
 
 
 def _disable_fence() -> None:
@@ -73,15 +80,35 @@ def _disable_ledger() -> None:
     Holding.add_to = lambda self, used, sign: None
 
 
+def _disable_reservations() -> None:
+    """Reserve no node."""
+    sys.argv.append("--max-reserved-nodes=0")
+
+
+def _disable_precondition() -> None:
+    """Write a node's taints whatever has happened to it since it was read."""
+    request = Session.request
+
+    async def unconditional(self: Session, method: str, path: str, **options: Any) -> bytes:
+        if method == "PATCH" and path.startswith("/api/v1/nodes/") and b'"taints"' in options["body"]:
+            options["body"] = json.dumps({"spec": json.loads(options["body"])["spec"]}).encode()
+        return await request(self, method, path, **options)
+
+    Session.request = unconditional
+
+
 _SAFEGUARDS = {
     "--no-fence": _disable_fence,
     "--no-holds": _disable_holds,
     "--no-bind-check": _disable_bind_check,
     "--no-ledger": _disable_ledger,
+    "--no-reservations": _disable_reservations,
+    "--no-precondition": _disable_precondition,
 }
 
 if __name__ == "__main__":
     _shorten_watch_timers()
+    _report_short_stalls()
     for flag, disable in _SAFEGUARDS.items():
         if flag in sys.argv:
             sys.argv.remove(flag)

@@ -20,6 +20,7 @@ class LogPipe:
         self.log = log
         self.path = log.with_suffix(".pipe")
         self.blocked = False
+        self._unread = bytearray()
         os.mkfifo(self.path)
         self._fd = os.open(self.path, os.O_RDWR | os.O_NONBLOCK)
         self._file = log.open("wb", buffering=0)
@@ -39,6 +40,11 @@ class LogPipe:
         if not self._file.closed:
             asyncio.get_running_loop().add_reader(self._fd, self._copy)
 
+    def take_lines(self) -> list[str]:
+        """Return the complete lines that have been copied since the last call."""
+        *lines, self._unread = self._unread.split(b"\n")
+        return [line.decode(errors="replace") for line in lines]
+
     def close(self) -> None:
         """Copy the remaining output and remove the pipe."""
         asyncio.get_running_loop().remove_reader(self._fd)
@@ -50,4 +56,6 @@ class LogPipe:
     def _copy(self) -> None:
         with suppress(BlockingIOError):
             while True:
-                self._file.write(os.read(self._fd, 1 << 16).replace(_PADDING, b""))
+                data = os.read(self._fd, 1 << 16).replace(_PADDING, b"")
+                self._file.write(data)
+                self._unread += data

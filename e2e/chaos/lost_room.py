@@ -16,7 +16,6 @@ from e2e.chaos.arenas import API_VERSIONS, COSCHEDULING, GROUP_LABEL
 from e2e.chaos.gangs import retry
 from e2e.chaos.history import STAGED
 from e2e.chaos.proxy import Rule
-from e2e.chaos.room_checker import RoomReplay
 from e2e.chaos.store import MAINTENANCE, OVERFLOW
 from e2e.chaos.tasks import eventually, installed
 from e2e.chaos.workload import NODES, PODS, PRIORITY_CLASS, STAGE_DRIVER
@@ -27,6 +26,7 @@ if TYPE_CHECKING:
     from random import Random
 
     from e2e.chaos.connections import Request
+    from e2e.chaos.room_checker import RoomReplay
     from e2e.chaos.world import World
 
     Release = Callable[[], Awaitable[object]]
@@ -98,13 +98,13 @@ class _Stage:
 
     async def cordon(self) -> bool:
         """Cordon the node."""
-        await self._world.workload.patch(f"{NODES}/{self._node}", {"spec": {"unschedulable": True}})
+        await self._world.workload.edit_node(self._node, lambda spec: spec.update(unschedulable=True))
         return await self._until(self._seen_closed)
 
     async def taint(self) -> bool:
         """Give the node a taint that the pod does not tolerate."""
         taints = [_TAINT, {**_TAINT, "key": MAINTENANCE}]
-        await self._world.workload.patch(f"{NODES}/{self._node}", {"spec": {"taints": taints}})
+        await self._world.workload.edit_node(self._node, lambda spec: spec.update(taints=taints))
         return await self._until(self._seen_closed)
 
     async def delete(self) -> bool:
@@ -153,14 +153,11 @@ class _Stage:
 
     async def _until(self, proven: Callable[[RoomReplay], bool]) -> bool:
         """Create witnesses until the checker's replay of the history has a proof. Return whether it came in time."""
-        history, replay, position = self._world.history, RoomReplay(), 0
+        checker = self._world.checker
 
         def met() -> bool:
-            nonlocal position
-            for record in history[position:]:
-                list(replay.apply(record))
-            position = len(history)
-            return proven(replay)
+            checker.advance()
+            return proven(checker.room)
 
         for _ in range(_WITNESSES):
             await self._create(PODS, self._small_pod())

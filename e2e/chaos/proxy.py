@@ -13,7 +13,7 @@ import ssl
 import time
 from collections import defaultdict
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from typing import TYPE_CHECKING
 from urllib.parse import parse_qs, urlsplit
@@ -21,7 +21,10 @@ from urllib.parse import parse_qs, urlsplit
 import aiohttp
 
 from e2e.chaos.connections import Connection, Http1, Http2, Request
-from e2e.chaos.history import Bind, Lease, Missed, Read, Write
+from e2e.chaos.deployment import RENEW_DEADLINE
+from e2e.chaos.history import Bind, Hindrance, Lease, Missed, Read, Write
+from e2e.chaos.lease_losses import API_FAILED, API_SLOW, DEAD_CONNECTION
+from e2e.chaos.tasks import FAULT
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -36,6 +39,8 @@ _ROOM = {"/api/v1/pods": "pods", "/api/v1/nodes": "nodes"}
 _VERSION = re.compile(rb'"resourceVersion":"(\d+)"')
 _SLOW_LEASE = 0.5
 """Seconds after which a response to a lease request counts as a disturbance."""
+_LEASE_TIMEOUT = RENEW_DEADLINE / 2
+"""Seconds for which a replica waits for the response to a lease request."""
 
 
 @dataclass(eq=False)
@@ -45,6 +50,7 @@ class Rule:
     matches: Callable[[Request], bool]
     handle: Callable[[Request], Awaitable[object]]
     hits: int = 0
+    fault: str = field(default_factory=FAULT.get)
 
 
 class Proxy:
@@ -74,9 +80,14 @@ class Proxy:
         """Open a loopback port for a process."""
         return await asyncio.start_server(partial(self._accept, process), "127.0.0.1", 0, ssl=self._server_tls)
 
-    def disturb_lease(self, process: str) -> None:
-        """Note that the process cannot be blamed if it loses the lease now."""
-        self.lease_disturbed[process] = time.monotonic()
+    def disturb_lease(self, process: str, cause: str, start: float | None = None, seconds: float = 0.0) -> None:
+        """Note that the process cannot be blamed if it loses the lease now.
+
+        The cause has lasted since `start`, or begins now and will last for `seconds`.
+        """
+        now = self.lease_disturbed[process] = time.monotonic()
+        start = now if start is None else start
+        self._history.append(Hindrance(start, process, cause, now - start + seconds))
 
     async def deliver(self, request: Request) -> None:
         """Send a request to the API server and discard the response."""
@@ -137,18 +148,29 @@ class Proxy:
             await (self._forward_lease(request) if request.is_lease else self.forward(request))
             return
         if request.is_lease:
-            self.disturb_lease(request.connection.process)
+            cause = rule.fault if accepted else DEAD_CONNECTION
+            self.disturb_lease(request.connection.process, cause, seconds=_LEASE_TIMEOUT)
         if accepted:
             rule.hits += 1
             await rule.handle(request)
 
     async def _forward_lease(self, request: Request) -> None:
-        process = request.connection.process
-        slow = asyncio.get_running_loop().call_later(_SLOW_LEASE, self.disturb_lease, process)
-        body = await self.forward(request)
-        slow.cancel()
+        process, start = request.connection.process, time.monotonic()
+
+        def still_waiting() -> None:
+            nonlocal slow
+            self.disturb_lease(process, API_SLOW, start)
+            slow = asyncio.get_running_loop().call_later(_SLOW_LEASE, still_waiting)
+
+        slow = asyncio.get_running_loop().call_later(_SLOW_LEASE, still_waiting)
+        try:
+            body = await self.forward(request)
+        finally:
+            slow.cancel()
+        if time.monotonic() - start > _SLOW_LEASE:
+            self.disturb_lease(process, API_SLOW, start)
         if not body:
-            self.disturb_lease(process)
+            self.disturb_lease(process, API_FAILED, start)
         elif request.method != "GET":
             stored = json.loads(body)
             holder = process if stored["spec"].get("holderIdentity") else ""

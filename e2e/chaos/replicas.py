@@ -17,24 +17,39 @@ from typing import TYPE_CHECKING
 
 from e2e import berth
 from e2e.chaos.deployment import RENEW_DEADLINE
-from e2e.chaos.history import Audit, Exit, Unhandled
+from e2e.chaos.history import Audit, Exit, Hindrance, LeaseLost, TaskFailed, Unhandled
+from e2e.chaos.lease_losses import HARNESS_BUSY, HARNESS_STARVED, REPLICA_BUSY, REPLICA_STARVED
 from e2e.chaos.logpipe import LogPipe
 from e2e.controlplane.process import Process, free_port
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+
     from e2e.chaos.deployment import Deployment
-    from e2e.chaos.history import History
+    from e2e.chaos.history import History, Record
     from e2e.chaos.proxy import Proxy
 
 TERMINATION_GRACE = 30.0
-_UNHANDLED = re.compile(r"^(?:F\d{4} |.*exception was never retrieved|.*Exception in callback).*", re.MULTILINE)
+_UNHANDLED = re.compile(r"^F\d{4} |exception was never retrieved|Exception in callback")
+_TASK_FAILED = re.compile(r"A background .+ failed|background task .* (?:failed|ended unexpectedly)")
 _CACHE_SIZE = re.compile(r'^scheduler_cache_size\{type="(\w+)"\} (\d+)', re.MULTILINE)
 _PENDING = re.compile(r"^scheduler_pending_pods\{.*\} (\d+)", re.MULTILINE)
 _POLL = 0.2
-_STALL = 1.0
-"""Seconds by which a timer of the harness must be late to show that the machine is overloaded."""
-_STARVED = 0.7 * _POLL
-"""Seconds of one poll that a replica must spend waiting for a CPU to show the same."""
+_STALL = 0.5
+"""Seconds by which a timer of the harness must be late to show that the proxy stood still."""
+_MOSTLY = 0.7 * _POLL
+"""Seconds of one poll that a replica must spend on a CPU, or waiting for one, to count as busy or starved."""
+
+
+def read_log(process: str, lines: Iterable[str]) -> Iterator[Record]:
+    """Yield a record for each line of a replica's log that the history needs."""
+    for line in lines:
+        if _TASK_FAILED.search(line):
+            yield TaskFailed(time.monotonic(), process, line)
+        elif _UNHANDLED.search(line):
+            yield Unhandled(time.monotonic(), process, line)
+        elif line.endswith("] leaderelection lost"):
+            yield LeaseLost(time.monotonic(), process)
 
 
 @dataclass
@@ -57,12 +72,13 @@ class Replica:
                 self.terminated_by = number
                 self.kill_at = time.monotonic() + TERMINATION_GRACE
 
-    def cpu_wait(self) -> float:
-        """Return the seconds that the main thread has waited for a CPU, or 0 if the kernel does not report them."""
+    def cpu_times(self) -> tuple[float, float]:
+        """Return the seconds that the main thread has run and has waited for a CPU, or zeros if they are unknown."""
         try:
-            return int(Path(f"/proc/{self.process.pid}/schedstat").read_text().split()[1]) / 1e9
+            ran, waited, _ = Path(f"/proc/{self.process.pid}/schedstat").read_text().split()
         except OSError:
-            return 0.0
+            return 0.0, 0.0
+        return int(ran) / 1e9, int(waited) / 1e9
 
 
 class Replicas:
@@ -101,8 +117,7 @@ class Replicas:
                     del self.running[name]
                     process.kill()
                     pipe.close()
-                    for line in _UNHANDLED.findall(pipe.log.read_text(errors="replace")):
-                        self._history.append(Unhandled(time.monotonic(), name, line))
+                    self._history.extend(read_log(name, pipe.take_lines()))
                     # asyncio leaks a connection that it has accepted but not yet set up when the server closes.
                     for _ in range(10):
                         await asyncio.sleep(0.01)
@@ -119,15 +134,26 @@ class Replicas:
         last_renewal = 0.0
         while replica.process.running and time.monotonic() < replica.kill_at:
             replica.started = replica.started or bool(await self._get(replica, "/readyz"))
-            before, waited = time.monotonic(), replica.cpu_wait()
-            await asyncio.sleep(_POLL)
-            if time.monotonic() - before > _POLL + _STALL or replica.cpu_wait() - waited > _STARVED:
-                self._proxy.disturb_lease(replica.name)
+            await self._watch_load(replica)
+            self._history.extend(read_log(replica.name, replica.pipe.take_lines()))
             if replica is self.leader:
                 last_renewal = self._proxy.lease.time
         disturbed = self._proxy.lease_disturbed[replica.name] > last_renewal - RENEW_DEADLINE
         code = replica.process.kill()
         self._history.append(Exit(time.monotonic(), replica.name, code, replica.terminated_by, disturbed))
+
+    async def _watch_load(self, replica: Replica) -> None:
+        """Sleep for one poll, and record it if the harness or the replica was busy or had to wait for a CPU."""
+        start, worked, before = time.monotonic(), time.thread_time(), replica.cpu_times()
+        await asyncio.sleep(_POLL)
+        seconds, worked = time.monotonic() - start, time.thread_time() - worked
+        ran, waited = (new - old for old, new in zip(before, replica.cpu_times(), strict=True))
+        if seconds > _POLL + _STALL:
+            self._proxy.disturb_lease(replica.name, HARNESS_BUSY if worked > seconds / 2 else HARNESS_STARVED, start)
+        elif waited > _MOSTLY:
+            self._proxy.disturb_lease(replica.name, REPLICA_STARVED, start)
+        elif ran + waited > _MOSTLY and replica is self.leader:  # This is no excuse.
+            self._history.append(Hindrance(start, replica.name, REPLICA_BUSY, seconds))
 
     async def _get(self, replica: Replica, path: str) -> str:
         """Return the body of an endpoint, or an empty string if the request fails."""

@@ -51,6 +51,12 @@ class RoomReplay:
         """Return whether an unbound pod fits beside the node's pods."""
         return _fits(pod, node, self._bound[node.name].values())
 
+    def overcommitted(self, name: str) -> bool:
+        """Return whether a node's pods request more than it has."""
+        pods = self._bound[name].values()
+        capacity = self.nodes[name].capacity.items()
+        return any(sum(pod.requests.get(resource, 0) for pod in pods) > amount for resource, amount in capacity)
+
     def _judge_requests(self, revision: int) -> Iterator[tuple[str, str]]:
         """Judge the requests whose senders cannot have known of this revision, now that all earlier ones are applied.
 

@@ -12,11 +12,11 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 from e2e import devices
-from e2e.chaos import arenas, checker
+from e2e.chaos import arenas
 from e2e.chaos.faults import DISRUPTIONS, KINDS, NEIGHBORS, TRANSIENTS
 from e2e.chaos.history import Fault, save
 from e2e.chaos.store import APISERVER_ARGUMENTS
-from e2e.chaos.tasks import eventually
+from e2e.chaos.tasks import FAULT, eventually
 from e2e.chaos.world import World, running
 from e2e.controlplane import ControlPlane, Options
 
@@ -39,8 +39,8 @@ _IDLE_ROUNDS = 10
 class Plan:
     """What to run. `recovery` is how many seconds the leader gets to pass an audit.
 
-    `sabotage` names the safeguards to switch off for a negative control: "fence", "holds", "groups", "bind-check" or
-    "ledger".
+    `sabotage` names the safeguards to switch off for a negative control: "fence", "holds", "groups", "bind-check",
+    "ledger", "reservations" or "precondition".
     """
 
     faults: int
@@ -89,14 +89,14 @@ def draw(kinds: dict[str, Kind], plan: Plan) -> Iterator[tuple[str, random.Rando
 async def _run(plan: Plan, cluster: ControlPlane, history: History) -> None:
     short_lease = not set(plan.kinds).issubset(NEIGHBORS)
     async with running(cluster, history, random.Random(plan.seed), plan.sabotage, short_lease=short_lease) as world:
-        await eventually(lambda: world.replicas.ready() or checker.check(history), _START_TIMEOUT)
+        await eventually(lambda: world.replicas.ready() or world.checker.advance(), _START_TIMEOUT)
         if not world.replicas.ready():
             raise RuntimeError(f"the replicas did not become ready; their logs are in {cluster.directory}")
         rounds = _Rounds(world, plan)
         totals = [0]
         while totals[-1] < plan.faults:
             await rounds.play(plan.faults - totals[-1])
-            if checker.check(history) or not await _audit(world, plan.recovery):
+            if world.checker.advance() or not await _audit(world, plan.recovery):
                 return
             totals.append(count_faults(history).total())
             print(f"{time.strftime('%X')} audit passed after {totals[-1]} of {plan.faults} faults", flush=True)
@@ -123,6 +123,7 @@ class _Rounds:
             background.create_task(self._world.workload.churn(stop))
             background.create_task(self._world.gangs.churn(stop))
             background.create_task(self._world.rival.churn(stop, self._rng))
+            background.create_task(self._world.pool.churn(stop))
             for arena in self._world.arenas:
                 background.create_task(arena.churn(stop, self._rng))
             async with asyncio.TaskGroup() as faults:
@@ -143,6 +144,7 @@ class _Rounds:
 
     async def _inject(self, name: str, rng: random.Random) -> None:
         start = time.monotonic()
+        FAULT.set(name)
         if await KINDS[name].inject(self._world, rng):
             self._world.history.append(Fault(time.monotonic(), name, start))
 
@@ -165,8 +167,8 @@ async def _poll(world: World, recovery: float) -> bool:
             await arena.finish_bound()
         await asyncio.sleep(1)
         audit = replace(await world.replicas.audit(), misbehavior=tuple(world.tenant.misbehavior))
-        passed = not checker.check([*world.history, audit])
-        if checker.check(world.history):  # Waiting cannot undo this, and a premature audit would add false ones.
+        passed = not world.checker.preview(audit)
+        if world.checker.advance():  # Waiting cannot undo this, and a premature audit would add false ones.
             return False
         if passed or audit.time > deadline:
             break

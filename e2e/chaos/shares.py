@@ -33,9 +33,9 @@ class ShareArena(Arena):
     async def set_up(self) -> None:
         """Create the nodes."""
         self._history.append(Queue(time.monotonic(), VGPU, {"cpu": 1000 * _PODS_PER_CARD * sum(_CARDS)}, arena=True))
-        reserved = {"labels": {ARENA: VGPU}, "taints": [{"key": ARENA, "effect": "NoSchedule"}]}
+        dedicated = {"labels": {ARENA: VGPU}, "taints": [{"key": ARENA, "effect": "NoSchedule"}]}
         for number, cards in enumerate(_CARDS):
-            await retry(self._api.create, vgpu.gpu_node(f"{ARENA}-{VGPU}-{number}", cards, **reserved))
+            await retry(self._api.create, vgpu.gpu_node(f"{ARENA}-{VGPU}-{number}", cards, **dedicated))
 
     async def release_locks(self) -> None:
         """Play the device plugin until cancelled: release a node's lock once a new pod is bound there."""

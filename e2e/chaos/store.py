@@ -7,6 +7,7 @@ different kinds relative to each other.
 from __future__ import annotations
 
 import base64
+import hashlib
 import json
 import time
 from typing import TYPE_CHECKING, Any
@@ -27,9 +28,14 @@ EXTREME = "extreme"
 OVERFLOW = "overflow"
 """The node that only gangs tolerate."""
 ARENA = "arena"
-"""The prefix, label and taint of the nodes that are reserved for one kind of gang."""
+"""The prefix, label and taint of the nodes that are dedicated to one kind of gang."""
 MAINTENANCE = "maintenance"
 """The taint that no pod tolerates."""
+RESERVATION = "status-taint.cluster-autoscaler.kubernetes.io/berth-reserved"
+FOREIGN = "example.com/foreign"
+"""The taint that another writer adds and removes. It keeps no pod off a node."""
+EDITS = "example.com/edits"
+"""The annotation that counts the harness's updates of a node."""
 ROLE_LABEL = "example.com/role"
 GANG_LABEL = "example.com/gang"
 GROUP_ANNOTATION = "scheduling.k8s.io/group-name"
@@ -70,7 +76,7 @@ class Store:
         if key.startswith((_CLAIMS, _SLICES)):
             self._history.append(_claim(stored, deleted) if key.startswith(_CLAIMS) else _pool(stored["spec"]))
             return
-        parse, current = (_pod, self.pods) if key.startswith(_PODS) else (_node, self.nodes)
+        parse, current = (_pod, self.pods) if key.startswith(_PODS) else (node_record, self.nodes)
         record = parse(stored, int(event["kv"]["mod_revision"]), deleted)
         self._history.append(record)
         if deleted:
@@ -96,11 +102,12 @@ def _pod(stored: dict[str, Any], revision: int, deleted: bool) -> Pod:
         driver=labels.get(DRIVER_LABEL, ""),
         claim=_claim_name(spec, status),
         role=role,
-        nominated="nominatedNodeName" in status,
+        nominated=status.get("nominatedNodeName", ""),
         terminating="deletionTimestamp" in metadata,
         revision=revision,
         vgpu_memory=int(spec["containers"][0]["resources"].get("limits", {}).get(vgpu.MEMORY, 0)),
         shares=metadata.get("annotations", {}).get(vgpu.SHARES, ""),
+        uid=metadata["uid"],
     )
 
 
@@ -120,18 +127,29 @@ def _pool(spec: dict[str, Any]) -> Pool:
     return Pool(time.monotonic(), tuple(f"{prefix}/{device['name']}" for device in spec["devices"]))
 
 
-def _node(stored: dict[str, Any], revision: int, deleted: bool) -> Node:
-    name, taints = stored["metadata"]["name"], {taint["key"] for taint in stored["spec"].get("taints", ())}
+def node_record(stored: dict[str, Any], revision: int, deleted: bool) -> Node:
+    """Return the record of a node as etcd stores it."""
+    metadata, spec = dict(stored["metadata"]), dict(stored["spec"])
+    name, annotations, taints = metadata["name"], dict(metadata.pop("annotations", {})), spec.pop("taints", ())
+    others = [taint for taint in taints if taint["key"] != RESERVATION]
+    keys = {taint["key"] for taint in others}
+    locked = annotations.pop(vgpu.LOCK, None) is not None
+    metadata.pop("managedFields", None)
+    rest = json.dumps([metadata, annotations, spec, stored["status"]], sort_keys=True)
     return Node(
         time.monotonic(),
         name,
         capacity={} if name == EXTREME else _amounts(stored["status"]["allocatable"]),
-        cordoned=stored["spec"].get("unschedulable", False),
+        cordoned=spec.get("unschedulable", False),
         deleted=deleted,
-        tainted=MAINTENANCE in taints,
-        reserved=bool(taints - {MAINTENANCE}),
+        tainted=MAINTENANCE in keys,
+        dedicated=bool(keys - {MAINTENANCE, FOREIGN}),
         revision=revision,
-        locked=vgpu.LOCK in stored["metadata"].get("annotations", {}),
+        locked=locked,
+        reservation=next((taint["value"] for taint in taints if taint["key"] == RESERVATION), ""),
+        taints=tuple(json.dumps(taint, sort_keys=True) for taint in others),
+        rest=hashlib.sha256(rest.encode()).hexdigest()[:12],
+        edits=int(annotations.get(EDITS, 0)),
     )
 
 

@@ -5,12 +5,15 @@ from __future__ import annotations
 import asyncio
 import time
 from contextlib import contextmanager
+from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, TypeVar
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Iterator
 
 T = TypeVar("T")
+FAULT: ContextVar[str] = ContextVar("fault")
+"""The name of the fault that the current task injects."""
 
 
 class Tasks(asyncio.TaskGroup):

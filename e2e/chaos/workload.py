@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from e2e import berth, devices
 from e2e.chaos import extender
-from e2e.chaos.store import DRIVER_LABEL, EXTREME, MAINTENANCE, ROLE_LABEL
+from e2e.chaos.store import DRIVER_LABEL, EDITS, EXTREME, MAINTENANCE, ROLE_LABEL
 from e2e.controlplane.api import ApiError
 from e2e.controlplane.nodes import node
 
@@ -33,6 +33,7 @@ STAGE_DRIVER = "stage.example.com"
 _DEVICE_POD_COUNT = 16
 _DEVICE_POD_FINISH_CHANCE = 0.3
 _SHARED_CLAIMS = ("shared-a", "shared-b")
+_INVALID = (http.client.BAD_REQUEST, http.client.UNPROCESSABLE_ENTITY)
 _CLOSURES = ({"unschedulable": True}, {"taints": [{"key": MAINTENANCE, "effect": "NoSchedule"}]})
 
 
@@ -123,9 +124,35 @@ class Workload:
         """Patch an object if it exists and the API server is up."""
         await attempt(self._api.patch, path, patch)
 
+    async def edit_node(self, name: str, change: Callable[[dict[str, Any]], object]) -> bool:
+        """Update a node with `change`, which modifies its spec. Return False if it is gone or the API server is down.
+
+        Every update of a node must come this way, because the checker attributes all others to Berth.
+        """
+        try:
+            await asyncio.to_thread(self._edit_node, name, change)
+        except (OSError, http.client.HTTPException, ApiError) as exc:
+            if isinstance(exc, ApiError) and exc.code in _INVALID:
+                raise
+            return False
+        return True
+
     async def delete_pod(self, name: str) -> None:
         """Delete a pod if it exists and the API server is up."""
         await attempt(self._api.delete, f"{PODS}/{name}", grace=0)
+
+    def _edit_node(self, name: str, change: Callable[[dict[str, Any]], object]) -> None:
+        while True:
+            current = self._api.get(f"{NODES}/{name}")
+            change(current["spec"])
+            annotations = current["metadata"].setdefault("annotations", {})
+            annotations[EDITS] = str(int(annotations.get(EDITS, 0)) + 1)
+            try:
+                self._api.replace(current)
+                return
+            except ApiError as exc:
+                if exc.code != http.client.CONFLICT:
+                    raise
 
     async def _add_pod(self, *, device: bool) -> None:
         cpu, memory = ("0", "0") if device else self._rng.choice(_SIZES)  # Devices, not nodes, must be what is scarce.
@@ -147,18 +174,21 @@ class Workload:
         await self.create(node(self.new_name("node"), cpu="3500m", memory="8Gi", pods="5"))
 
     async def _change_node(self) -> None:
-        """Take the next step of a node replacement: cordon or taint, then undo that or delete, then add."""
-        nodes = [one for one in self._store.nodes.values() if not one.reserved]
+        """Take the next step of a node replacement: cordon or taint, then undo that or delete, then add.
+
+        Like a careless `kubectl patch`, it replaces the whole list of taints, and so can remove a reservation.
+        """
+        nodes = [one for one in self._store.nodes.values() if not one.dedicated]
         target = next((one for one in nodes if one.closed), self._rng.choice(nodes))
-        path = f"{NODES}/{target.name}"
         if len(nodes) < _NODE_COUNT:
             await self._add_node()
         elif not target.closed:
-            await self.patch(path, {"spec": self._rng.choice(_CLOSURES)})
+            closure = self._rng.choice(_CLOSURES)
+            await self.edit_node(target.name, lambda spec: spec.update(closure))
         elif self._rng.random() < 0.7:
-            await attempt(self._api.delete, path)
+            await attempt(self._api.delete, f"{NODES}/{target.name}")
         else:
-            await self.patch(path, {"spec": {"unschedulable": False, "taints": None}})
+            await self.edit_node(target.name, lambda spec: spec.update(unschedulable=False, taints=None))
 
 
 async def attempt(call: Callable[..., object], *args: Any, **kwargs: Any) -> bool:
@@ -171,7 +201,7 @@ async def attempt(call: Callable[..., object], *args: Any, **kwargs: Any) -> boo
     except (OSError, http.client.HTTPException):
         return False
     except ApiError as exc:
-        if exc.code in (http.client.BAD_REQUEST, http.client.UNPROCESSABLE_ENTITY):
+        if exc.code in _INVALID:
             raise
         return exc.code == (http.client.NOT_FOUND if call.__name__ == "delete" else http.client.CONFLICT)
     return True

@@ -11,8 +11,10 @@ from typing import TYPE_CHECKING
 import aiohttp
 
 from e2e.chaos.arenas import API_VERSIONS, Arena
+from e2e.chaos.checker import Checker
 from e2e.chaos.deployment import Deployment
 from e2e.chaos.extender import Extender
+from e2e.chaos.full_pool import FullPool
 from e2e.chaos.gangs import Gangs
 from e2e.chaos.proxy import Proxy
 from e2e.chaos.replicas import Replicas
@@ -49,6 +51,8 @@ class World:
     store: Store
     rival: Rival
     tenant: Tenant
+    pool: FullPool
+    checker: Checker
 
 
 @asynccontextmanager
@@ -79,10 +83,14 @@ async def running(
             await arena.set_up()
         tenant = Tenant(cluster, workload, store, history, webhook)
         await tenant.set_up()
+        pool = FullPool(cluster, workload, store, rng)
+        await pool.set_up()
+        tasks.start(pool.end_victims())
         for _ in range(2):
             tasks.start(replicas.supervise())
         rival = Rival(cluster.api, workload)
-        yield World(cluster, history, proxy, replicas, workload, gangs, arenas, extender, store, rival, tenant)
+        parts = (proxy, replicas, workload, gangs, arenas, extender, store, rival, tenant, pool)
+        yield World(cluster, history, *parts, Checker(history))
 
 
 @asynccontextmanager

@@ -12,6 +12,7 @@ import pytest
 
 from e2e.chaos import checker
 from e2e.chaos.history import (
+    PREEMPTOR,
     RIVAL,
     TENANT,
     Audit,
@@ -25,6 +26,7 @@ from e2e.chaos.history import (
     Pool,
     Queue,
     Read,
+    TaskFailed,
     Unhandled,
     Write,
 )
@@ -94,7 +96,7 @@ CORRECT = {
     "pending pod too large": [pod("p", cpu=3, unschedulable=True), audit(pending=1)],
     "node cordoned": [replace(NODE, cordoned=True), pod("p"), audit(pending=1)],
     "node tainted": [replace(NODE, tainted=True), pod("p"), audit(pending=1)],
-    "node reserved": [replace(NODE, reserved=True), pod("p"), audit(pending=1)],
+    "node dedicated": [replace(NODE, dedicated=True), pod("p"), audit(pending=1)],
     "the rival's pod is pending": [pod("p", role=RIVAL), audit()],
     "the rival has the room": [pod("p"), pod("q", "node", role=RIVAL), audit(pending=1, pods=2)],
     "only the tenant waits": [pod("p", role=TENANT), replace(audit(assumed_pods=1), misbehavior=("hung",))],
@@ -158,6 +160,23 @@ FAULTY = {
     "unprompted clean exit": (checker.CRASH, [Exit(0, "a", 0)]),
     "SIGTERM ignored": (checker.CRASH, [Exit(0, "a", -SIGKILL, SIGTERM)]),
     "unhandled exception": (checker.CRASH, [Unhandled(0, "a", "Exception in callback")]),
+    "failed task": (checker.FAILED_TASK, [TaskFailed(0, "a", "A background task failed")]),
+    "reserved for nobody": (checker.LEFTOVER_TAINT, [replace(NODE, reservation="berth_0123abcd"), audit()]),
+    "another writer's taint": (
+        checker.LOST_TAINT,
+        [replace(NODE, taints=("theirs",), edits=1), replace(NODE, edits=1)],
+    ),
+    "a node's label": (checker.NODE_CHANGED, [replace(NODE, rest="other")]),
+    "preemptor waits": (checker.UNBOUND_PREEMPTOR, [pod("p", role=PREEMPTOR), audit()]),
+    "backlog takes the freed room": (
+        checker.UNRESERVED_ROOM,
+        [
+            pod("victim", "node", role=RIVAL),
+            pod("victim", "node", role=RIVAL, terminating=True),
+            pod("victim", "node", role=RIVAL, deleted=True),
+            *(pod(role, node, role=role) for node in ("", "node") for role in (PREEMPTOR, RIVAL)),
+        ],
+    ),
 }
 
 
@@ -176,6 +195,15 @@ def test_two_partial_gangs_block_each_other_if_neither_has_room(cpu, blocked):
     arena = [*QUEUE, Queue(0, "queue", {"cpu": cpu}, arena=True)]
     history = [*START, *arena, *gang("g", "node", ""), *gang("h", "node", ""), audit(pods=3)]
     assert [violation.check for violation in checker.check(history)] == [checker.PARTIAL_GANG] * 2 + blocked
+
+
+def test_a_checker_that_follows_a_history_finds_what_a_full_replay_finds():
+    history = [*START]
+    following = checker.Checker(history)
+    for record in [*QUEUE, *INTERLEAVED, write("b"), replace(NODE, reservation="berth_0123abcd"), *USED, claim("q")]:
+        history.append(record)
+        assert following.advance() + following.preview(audit()) == checker.check([*history, audit()])
+    assert following.advance() == checker.check(history) != []
 
 
 def test_every_check_has_a_negative_control():
