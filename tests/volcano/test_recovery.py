@@ -2,6 +2,7 @@
 
 import pytest
 
+from scheduler.client.errors import BindAbortedError
 from scheduler.client.kinds import PODS
 from scheduler.volcano.runner import VolcanoRunner
 from tests.builders import pod
@@ -38,6 +39,29 @@ async def test_an_incomplete_gang_gets_the_next_free_room():
     rig.delete(pod("other"))
     await rig.turn(0)
     assert rig.bound() == {"g0", "g1"}
+
+
+async def test_a_member_that_loses_its_node_after_the_first_bind_keeps_its_share_of_the_queue():
+    rig = GroupRig(1, 1, 1)
+    rig.add_queue("default", capability={"cpu": "2"})
+    rig.add_gang("g", 2)
+    check, bind = rig.scheduler.binding_cycle.check, rig.writer.bind
+
+    async def lose_the_second_node(namespace, name, uid, node):
+        if rig.bound() == {"g0"}:
+            rig.put(pod("theirs").scheduler("other").cpu("1").on(node))
+        if reason := check.before_request(uid):
+            raise BindAbortedError(reason)
+        await bind(namespace, name, uid, node)
+
+    rig.writer.bind = lose_the_second_node
+    await rig.runner.step()
+    await rig.scheduler.settle()
+    assert rig.bound() == {"g0", "theirs"}
+    rig.add_gang("new", 1, priorityClassName="high")
+    await rig.runner.step()
+    await rig.scheduler.settle()
+    assert rig.bound() == {"g0", "g1", "theirs"}
 
 
 async def test_a_single_step_keeps_volcanos_order():

@@ -151,6 +151,8 @@ class GroupBinding(GangBinding):
         if failure.room_lost:
             self.release([attempt])
         self._retries.bind_failed(group, failure.message, partial(self.release, [] if failure.room_lost else [attempt]))
+        if failure.room_lost:  # Nothing holds its share of the queue, so no session may run without it.
+            self._retries.make_due(group)
         self._report(attempt, failure)
 
     def _report(self, attempt: Attempt, failure: Failure) -> None:

@@ -64,6 +64,10 @@ class Retries:
         else:
             release()
 
+    def make_due(self, group: str) -> None:
+        """Let a group's running backoff end now."""
+        self._waiting[group].until = self.next_due = min(self._clock(), self.next_due)
+
     def end_due(self) -> list[str]:
         """End the expired backoffs and their reservations. Return the groups among them that may be partly bound."""
         now = self._clock()
