@@ -6,6 +6,7 @@ import itertools
 import time
 
 import pytest
+import yaml
 
 from e2e import berth, device_lab, races, volcano
 from e2e.barriers import wait_for_nodes
@@ -67,10 +68,15 @@ def hold_a_node(full):
 
 @pytest.fixture(scope="class")
 def running(cluster):
+    """A leader under the chart's admission policy."""
+    objects = yaml.safe_load_all((berth.ROOT / "deploy" / "berth.yaml").read_text())
+    policies = [cluster.api.create(one) for one in objects if one and one["kind"].startswith("ValidatingAdmission")]
     with start(cluster) as leader:
         leads(leader)
         yield leader
-        assert "Traceback" not in leader.log
+        assert (len(policies), "Traceback" in leader.log) == (2, False)
+    for policy in policies:
+        cluster.api.delete(cluster.api.path(policy))
 
 
 class TestOneLeader:

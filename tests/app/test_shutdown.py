@@ -32,6 +32,8 @@ if TYPE_CHECKING:
 class Parts:
     """Everything that is stopped, noting in which order; `unfinished` binds do not end in time."""
 
+    reservations = None
+
     def __init__(self, unfinished: int = 0) -> None:
         self.order: list[str] = []
         self.times: dict[str, float] = {}
@@ -125,7 +127,7 @@ async def test_without_an_election_there_is_nothing_to_release(end) -> None:
 async def test_probes_are_answered_until_the_last_request_has_ended(end) -> None:
     parts = Parts()
     ending = asyncio.create_task(end(parts, serves=True))
-    for _ in range(10):
+    for _ in range(30):
         await asyncio.sleep(0)
     assert parts.order[-1] == "lease"
     assert not ending.done()

@@ -6,6 +6,7 @@ import math
 import random
 from bisect import bisect_left
 from dataclasses import dataclass, field
+from functools import partial
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from scheduler.api.times import parse_time
@@ -32,9 +33,10 @@ _SEARCH_PERIOD: Final = 1.0
 _RECHECK_PERIOD: Final = 5.0
 _TERMINATING, _FINITE, _ENDLESS = range(3)
 
-Prospect = tuple[int, float]
-"""How soon a pod should end, lowest first: its class (terminating, run to completion, other), and its start."""
-_FREE: Final[Prospect] = (_TERMINATING, -math.inf)
+Prospect = tuple[int, bool, float]
+"""How soon a pod should end, lowest first: its class (terminating, run to completion, other), whether it is as
+important as the holder, and its start. The pods that the holder loses to are known to come and go."""
+_FREE: Final[Prospect] = (_TERMINATING, False, -math.inf)
 
 
 class _Choice(NamedTuple):
@@ -172,14 +174,15 @@ class StarvedPods:
 
     def _choice(self, loser: Loser, node: str) -> _Choice | None:
         state, pod = self._state, loser.pod
-        profile, movable = profile_of(self._scheduler, loser.holder, pod), sorted(self._movable(node), key=_prospect)
+        profile, prospect_of = profile_of(self._scheduler, loser.holder, pod), partial(_prospect, holder=pod)
+        movable = sorted(self._movable(node), key=prospect_of)
         needed = self._first_to_leave(pod, node, movable)
         if needed is None:
             return None
         for leaving in (needed, movable) if len(needed) < len(movable) else (needed,):
             if could_use(state, profile, pod, node, leaving=leaving, by=own_plugins(profile)):
                 residents = frozenset(one.uid for one in state.pods.on_node(node) if not state.is_assumed(one.uid))
-                prospect = max(map(_prospect, leaving), default=_FREE)
+                prospect = max(map(prospect_of, leaving), default=_FREE)
                 return _Choice(prospect, node, frozenset(one.uid for one in leaving), residents, self._clock())
         return None
 
@@ -214,10 +217,14 @@ def _shares(holders: list[_Starved], limit: int) -> list[int]:
     return shares
 
 
-def _prospect(pod: PodInfo) -> Prospect:
+def _prospect(pod: PodInfo, holder: PodInfo) -> Prospect:
     finite = pod.shape.pod.spec.restart_policy in ("Never", "OnFailure")
     started = pod.start_time
     if started is None:
         bound = pod.scheduled_condition and pod.scheduled_condition.last_transition_time
         started = parse_time(bound) if bound else pod.created
-    return _TERMINATING if pod.terminating else _FINITE if finite else _ENDLESS, started
+    return (
+        _TERMINATING if pod.terminating else _FINITE if finite else _ENDLESS,
+        pod.priority >= holder.priority,
+        started,
+    )

@@ -99,6 +99,13 @@ async def test_a_job_is_expected_to_end_before_a_service(reserving):
     assert rig.tainted == ["n2"]
 
 
+async def test_a_pod_like_those_that_took_the_room_is_expected_to_end_before_a_peer(reserving):
+    peer = full_nodes(6)[6].priority(100)
+    rig = reserving(*full_nodes(6), peer, BACKLOG, patient("p"))
+    await lose(rig, 5)
+    assert rig.tainted == ["n1"]
+
+
 async def test_the_reservation_moves_to_a_node_whose_pod_starts_to_terminate(reserving):
     rig = reserving(*full_nodes(6), BACKLOG, patient("p"))
     await lose(rig, 5)
@@ -131,7 +138,7 @@ async def test_a_kubernetes_gang(reserving, size, least, lost, reserved):
     assert len(rig.tainted) == reserved
 
 
-@pytest.mark.parametrize(("capability", "reserved"), [("8", ["n0", "n1"]), ("1", [])], ids=["room", "quota"])
+@pytest.mark.parametrize(("capability", "reserved"), [("8", ["n6", "n7"]), ("1", [])], ids=["room", "quota"])
 async def test_a_volcano_gang_unless_its_queue_holds_it_back(reserving, capability, reserved):
     volcano = GroupRig()
     rig = reserving(*full_nodes(8), BACKLOG.priority(-1), rig=volcano)
