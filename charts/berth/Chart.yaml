@@ -1,6 +1,6 @@
 apiVersion: v2
 name: berth
-description: Berth, a secondary Kubernetes scheduler that takes kube-scheduler's decisions, scores every node and explains each decision
+description: Berth, a secondary Kubernetes scheduler with kube-scheduler's filters and scores, every node scored and each decision explained
 type: application
 version: 0.1.0
 appVersion: "0.1.0"
