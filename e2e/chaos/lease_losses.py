@@ -5,12 +5,12 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from e2e.chaos.deployment import RENEW_DEADLINE
-from e2e.chaos.history import Hindrance, Lease, LeaseLost
+from e2e.chaos.history import Exit, Hindrance, Lease, LeaseLost
 
 if TYPE_CHECKING:
     from collections.abc import Collection
 
-    from e2e.chaos.history import History
+    from e2e.chaos.history import History, Record
 
 HARNESS_BUSY = "harness busy"
 HARNESS_STARVED = "harness starved of CPU"
@@ -38,18 +38,22 @@ def explain(history: History, leader_faults: Collection[str]) -> list[Loss]:
     """Return the lost leases. The cause of each is a leader fault if one hit that leader, or else the longest."""
     hindrances = [record for record in history if isinstance(record, Hindrance)]
     renewed: dict[str, float] = {}
-    losses = []
+    losses: dict[str, Loss] = {}
     for record in history:
         if isinstance(record, Lease):
             renewed[record.holder] = record.time
-        elif isinstance(record, LeaseLost):
-            # The last renewal that the API server accepted may have been too late for the leader, and a blocked log
-            # reports the loss late.
-            start = min(renewed.get(record.process, record.time), record.time - RENEW_DEADLINE)
+        elif _shows_loss(record) and record.process in renewed and record.process not in losses:
+            # The last renewal that the API server accepted may have been too late for the leader.
+            start = min(renewed[record.process], record.time - RENEW_DEADLINE)
             seconds = _shares([one for one in hindrances if one.process == record.process], start, record.time)
             cause = next((name for name in seconds if name in leader_faults), next(iter(seconds), UNEXPLAINED))
-            losses.append(Loss(record.time, record.process, cause, seconds))
-    return losses
+            losses[record.process] = Loss(record.time, record.process, cause, seconds)
+    return list(losses.values())
+
+
+def _shows_loss(record: Record) -> bool:
+    """Return whether this is the log line, or the exit that follows it. The line is lost if the log is blocked."""
+    return isinstance(record, LeaseLost) or (isinstance(record, Exit) and record.code == 1)
 
 
 def _shares(hindrances: list[Hindrance], start: float, end: float) -> dict[str, float]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from e2e.chaos.faults import DISRUPTIONS
-from e2e.chaos.history import Hindrance, Lease, LeaseLost
+from e2e.chaos.history import Exit, Hindrance, Lease, LeaseLost
 from e2e.chaos.lease_losses import API_SLOW, HARNESS_BUSY, REPLICA_STARVED, UNEXPLAINED, explain
 
 
@@ -39,6 +39,12 @@ CASES = {
 def test_the_cause_of_a_lost_lease(hindrances, cause, seconds):
     (loss,) = explain([Lease(10, 1, "a"), LeaseLost(13, "a"), *hindrances], DISRUPTIONS)
     assert (loss.cause, loss.seconds) == (cause, pytest.approx(seconds))
+
+
+@pytest.mark.parametrize("line", [[LeaseLost(13, "a")], []], ids=["logged", "log blocked"])
+def test_a_loss_counts_once_with_or_without_its_log_line(line):
+    history = [Lease(10, 1, "a"), *line, Exit(14, "a", 1), Lease(16, 2, "b"), Exit(20, "b", 0), Exit(21, "standby", 1)]
+    assert [loss.process for loss in explain(history, DISRUPTIONS)] == ["a"]
 
 
 def test_a_renewal_that_landed_too_late_does_not_hide_the_cause():
