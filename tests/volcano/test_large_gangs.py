@@ -1,10 +1,12 @@
 """The work of evicting for a gang grows about linearly with its size, and shortcuts do not change the result."""
 
+import asyncio
 from unittest.mock import patch
 
 import pytest
 
 from scheduler.api.topology_labels import HOSTNAME_LABEL
+from scheduler.cycle.group import transaction
 from scheduler.volcano import costly_searches
 from scheduler.volcano.actions import eviction, stride
 from scheduler.volcano.actions.search import NodeSearch
@@ -99,3 +101,14 @@ async def test_preempt_gives_up_and_pauses_for_distinct_members_that_no_eviction
     await rig.turn()
     assert not rig.sessions[-1].trials
     assert rig.sessions[-1].jobs["default/g"].holds[0].message.startswith("the search stopped after 10 trials")
+
+
+async def test_a_session_that_is_cancelled_while_it_undoes_its_evictions_restores_every_pod(monkeypatch):
+    rig = full_cluster("gangpreempt")
+    before = {pod.uid: pod.node_name for pod in rig.state.pods}
+    monkeypatch.setattr(transaction, "_UNINTERRUPTED", SIZE)
+    with patch.object(transaction, "checkpoint", side_effect=[None, asyncio.CancelledError]) as checkpoint:
+        with pytest.raises(asyncio.CancelledError):
+            rig.runner.engine.run_session()
+        assert checkpoint.call_count == 2
+    assert {pod.uid: pod.node_name for pod in rig.state.pods} == before
