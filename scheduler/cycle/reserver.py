@@ -37,6 +37,9 @@ class Reserver(Protocol):
     def keeps_off(self, node: str, rival: PodInfo) -> bool:
         """Return whether a node's taint has been there for long enough to keep a pod away, and will stay."""
 
+    def is_opening(self, node: str) -> bool:
+        """Return whether a node's taint is about to go, which makes other schedulers retry their pods."""
+
     def rival_bound(self, pod: PodInfo) -> None:
         """Note that another scheduler has bound a pod."""
 

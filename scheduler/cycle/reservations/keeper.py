@@ -136,8 +136,15 @@ class Reservations(Reserver):
         age = self.taints.age(node)
         return not tolerates_reservation(rival) and any(
             rival.priority <= entry.request.pod.priority and age >= (0 if node in hold.sealed else REACTION)
-            for hold, entry in self._closed.get(node, ())
+            for hold, entry in self._staying(node)
         )
+
+    def is_opening(self, node: str) -> bool:
+        """Return whether a node's taint is about to go; see `Reserver`."""
+        return node in self.taints.seen and not self._staying(node)
+
+    def _staying(self, node: str) -> list[tuple[Hold, Entry]]:
+        return [(hold, entry) for hold, entry in self._closed.get(node, ()) if entry.wanted_at >= self._updated_at]
 
     def rival_bound(self, pod: PodInfo) -> None:
         """Note that another scheduler has bound a pod."""
@@ -234,7 +241,8 @@ class Reservations(Reserver):
             return
         self._inherited -= {node for hold in self._holds.values() for node in hold.entries}
         wanted = {node: self._taint(node, entries) for node, entries in self._closed.items()}
-        self.taints.apply(wanted, limit=limit, keep=self._inherited)
+        binding = filter(self._is_binding, self.taints.seen.keys() - wanted.keys())
+        self.taints.apply(wanted, limit=limit, keep={*self._inherited, *binding})
         self._report()
         self._release_evictions(waiters, now)
 
@@ -267,9 +275,11 @@ class Reservations(Reserver):
             asked = entry.asked_at == now
             if asked and not entry.expired and has_rival(self._state, self._rivals, self._own, hold, entry):
                 entry.wanted_at = now
-            entry.linger_until = math.inf if entry.wanted_at == now else min(entry.linger_until, now + LINGER)
+            binding = entry.granted_at is not None and self._is_binding(node)
+            in_use = binding or entry.wanted_at == now
+            entry.linger_until = math.inf if in_use else min(entry.linger_until, now + LINGER)
             lingers = entry.granted_at is not None and self.active and now < entry.linger_until
-            if now >= entry.deadline and not self._is_binding(node):
+            if now >= entry.deadline and not binding:
                 entry.expired, entry.granted_at = True, None
                 entry.source.expired(hold.holder)
             elif entry.wanted_at != now and not lingers:
@@ -300,9 +310,9 @@ class Reservations(Reserver):
             if node not in self._closed or not self._is_binding(node):
                 for hold, _ in granted.pop(node):
                     hold.sealed.discard(node)
-        for node in self._closed.keys() - granted.keys():
-            self._rivals.room_freed(node)
         self._closed = granted
+        for node in filter(self.is_opening, self.taints.seen):
+            self._rivals.room_freed(node)
 
     def _taint(self, node: str, entries: list[tuple[Hold, Entry]]) -> Taint:
         """Return the taint that a node should have: the present one, as long as that names one of its holders."""

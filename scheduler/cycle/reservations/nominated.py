@@ -10,7 +10,6 @@ from scheduler.cycle.rivals.contention import admits
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from scheduler.cache.pods import PodInfo
     from scheduler.cycle.reservations.holds import Holder
     from scheduler.cycle.scheduler import Scheduler
 
@@ -41,8 +40,10 @@ class NominatedNodes:
             placed = state.assumed.get(request.pod.uid)
             if placed is not None and placed.node_name == request.node:
                 found.setdefault(placed.uid, request)
-        for placed in self._waiting_peers([request.pod for request in found.values()]):
-            found.setdefault(placed.uid, Request(placed, placed.node_name))
+        holders = {holder_of(self._scheduler, request.pod) for request in found.values()}
+        for request in self._peers():
+            if holder_of(self._scheduler, request.pod) in holders:
+                found.setdefault(request.pod.uid, request)
         self._last = list(filter(self._is_usable, found.values()))
         return self._last
 
@@ -50,12 +51,14 @@ class NominatedNodes:
         """Do nothing: the pod keeps its nomination."""
         del holder
 
-    def _waiting_peers(self, preemptors: list[PodInfo]) -> Iterator[PodInfo]:
-        """Yield the members of the preemptors' gangs that wait at Permit. No other scheduler sees them."""
-        if len(self._scheduler.waiting):
-            holders = {holder_of(self._scheduler, pod) for pod in preemptors}
-            pods = (waiting.pod for waiting in self._scheduler.waiting)
-            yield from (pod for pod in pods if holder_of(self._scheduler, pod) in holders)
+    def _peers(self) -> Iterator[Request]:
+        """Yield the requests that stand as long as another member of their gang is nominated.
+
+        No other scheduler sees a member that waits at Permit. It loses its place there, and its nomination, whenever a
+        member fails whose victims have not ended yet.
+        """
+        yield from (Request(waiting.pod, waiting.pod.node_name) for waiting in self._scheduler.waiting)
+        yield from (request for request in self._last if not self._state.is_assumed(request.pod.uid))
 
     def _is_usable(self, request: Request) -> bool:
         pod, row = self._state.pending.get(request.pod.uid), self._state.nodes.rows.get(request.node)

@@ -146,10 +146,11 @@ class PendingRivals:
             _renew(self._freed, node, self._clock() + self._timeout)
             self.version += 1
 
-    def candidates(self, node: str, waited: float) -> Iterator[Rivals]:
+    def candidates(self, node: str, waited: float, *, opening: bool = False) -> Iterator[Rivals]:
         """Yield the pods that may be bound at any moment, for a pod that has yielded on `node` for `waited` seconds.
 
         Anyone can name a scheduler that does not exist, so one that has settled no pod yet gets only `REACTION`.
+        A node is `opening` if it is about to get new room.
         """
         self._expire()
         if waited < self._linger:
@@ -159,7 +160,9 @@ class PendingRivals:
                 name = rivals.pod.scheduler_name
                 if (name in self._alive or waited < REACTION) and (name, rivals.pod.namespace) not in self._stalled:
                     yield rivals
-            if node in self._freed:
+            if opening:
+                yield from self.unschedulable_on(pin)
+            elif node in self._freed:
                 freed, recently = self._freed[node] - self._timeout, self._clock() - REACTION
                 retried = self.unschedulable_on(pin)
                 yield from (rivals for rivals in retried if max(freed, rivals.last_bound) > recently)

@@ -129,7 +129,9 @@ class Yielding:
         if waited >= self.timeout:
             return ""
         self._settle_bound()
-        coming = chain(self.daemons.expected(placed.node_name), self.rivals.candidates(placed.node_name, waited))
+        node = placed.node_name
+        opening = self.reservations is not None and self.reservations.is_opening(node)
+        coming = chain(self.daemons.expected(node), self.rivals.candidates(node, waited, opening=opening))
         candidates = (rivals for rivals in coming if self._goes_first(rivals, placed, nominated=nominated))
         try:
             found = contender(self._state, placed, candidates, unbound=unbound, allocations=allocations)

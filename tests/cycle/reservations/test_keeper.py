@@ -9,10 +9,10 @@ from scheduler.client.errors import ApiError
 from scheduler.client.kinds import NODES
 from scheduler.cycle.reservations.holds import Request
 from scheduler.cycle.reservations.keeper import ADOPTION, PATIENCE
-from tests.builders import expression, node, pod, term
+from tests.builders import expression, info, node, pod, term
 from tests.cycle.reservations.rig import BACKLOG, TIMEOUT, full_nodes, running, urgent
 from tests.cycle.rig import PROFILE
-from tests.cycle.rivals.rig import rival, unschedulable, yielding
+from tests.cycle.rivals.rig import attempt, rival, unschedulable, yielding
 
 URGENT = urgent("p", "n0")
 
@@ -124,6 +124,28 @@ async def test_a_reservation_ends_at_its_deadline_and_is_not_renewed(reserved):
     await reserved.steps(8)
     assert (reserved.tainted, reserved.patches, reserved.ended("preemption", "expired")) == ([], 2, 1)
     assert reserved.notes("ReservationExpired")[0] == 'The reservation of node "n0" ended after 300s without a bind'
+
+
+async def test_a_bind_yields_for_as_long_as_the_lift_of_a_taint_takes(reserved):
+    reserved.error = ApiError(500, "InternalError", "etcd is unavailable")
+    reserved.end("p", "old0")
+    await reserved.steps(6)
+    reserved.clock.advance(3)
+    reserved.put(pod("next").cpu("1"))
+    await attempt(reserved)
+    assert (reserved.tainted, yielding(reserved)) == (["n0"], ["next"])
+
+
+async def test_a_taint_is_not_lifted_while_another_pods_bind_is_on_its_way(reserved):
+    reserved.end("p")
+    reserved.scheduler.state.assume(info(pod("sent"), reserved.scheduler.state), "n0")
+    await reserved.steps(8)
+    assert reserved.tainted == ["n0"]
+    reserved.put(pod("sent").on("n0"))
+    await reserved.steps(3)
+    assert reserved.tainted == ["n0"]
+    await reserved.steps(3)
+    assert reserved.tainted == []
 
 
 async def test_a_taint_that_somebody_removes_is_set_again(reserved):

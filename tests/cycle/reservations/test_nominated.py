@@ -23,14 +23,20 @@ async def test_a_kubernetes_gang_also_keeps_the_node_that_is_free_already(reserv
     assert (sorted(rig.node_of(f"g-{i}") for i in range(3)), rig.tainted) == (["n0", "n1", "n2"], [])
 
 
-async def test_a_coscheduling_gang_also_keeps_the_node_of_a_member_at_permit(reserving):
+async def test_a_coscheduling_gang_keeps_the_nodes_of_members_at_permit_and_rejected_there(reserving):
     inner = coscheduling.Rig(coscheduling.group("g", 3))
     rig = reserving(*full_nodes(2), FREE, BACKLOG, rig=inner)
     rig.clock.advance(5)
     inner.put(*coscheduling.members("g", 3, priority=100))
     await rig.steps(6)
     assert (rig.tainted, rig.evicted) == (["n0", "n1", "n2"], {"old0": True, "old1": True})
-    rig.end("old0", "old1")
+    rig.end("old0")
+    await rig.steps(2)
+    for waiting in inner.scheduler.waiting:
+        waiting.reject("Coscheduling", "another member failed")
+    await rig.steps(8, retry=False)
+    assert rig.tainted == ["n0", "n1", "n2"]
+    rig.end("old1")
     await rig.steps(8)
     assert (inner.bound, rig.tainted) == (["g-0", "g-1", "g-2"], [])
 
