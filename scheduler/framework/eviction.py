@@ -24,6 +24,9 @@ log = logging.getLogger(__name__)
 PREEMPTION_FAILED: Final = "PreemptionFailed"
 """The reason of the preemptor's event, and of the condition of a victim that stays."""
 
+WINDOW: Final = 64
+"""The evictions that one preemptor has in flight. Otherwise all its conditions would be sent before any deletion."""
+
 (_PODS,) = built_in("Pod")
 _TOO_MANY_REQUESTS: Final = 429
 _MAX_CAUSE: Final = 600

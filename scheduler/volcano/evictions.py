@@ -6,14 +6,16 @@ is denied keeps receiving traffic.
 
 from __future__ import annotations
 
+import asyncio
 import logging
 import time
+import weakref
 from typing import TYPE_CHECKING, Final
 
 from scheduler.api.conditions import DISRUPTION_TARGET
 from scheduler.api.objects import PodCondition
 from scheduler.api.times import format_time
-from scheduler.framework.eviction import PREEMPTION_FAILED, EvictionError, evict, reserve_room
+from scheduler.framework.eviction import PREEMPTION_FAILED, WINDOW, EvictionError, evict, reserve_room
 from scheduler.volcano.kinds import POD_GROUPS
 
 if TYPE_CHECKING:
@@ -36,6 +38,7 @@ class Evictions:
         self._name = name
         self._on_failure = on_failure
         self._started: set[str] = set()
+        self._windows: weakref.WeakValueDictionary[str, asyncio.Semaphore] = weakref.WeakValueDictionary()
 
     def in_flight(self) -> frozenset[str]:
         """Return the UIDs of the victims whose deletion the cluster state does not show yet."""
@@ -61,9 +64,9 @@ class Evictions:
         try:
             if member is not None:
                 await reserve_room(self._handle, member, [victim])
-            deleted = await evict(
-                self._handle, victim, _condition(DISRUPTION_TARGET, "True", "PreemptionByScheduler", message)
-            )
+            async with self._windows.setdefault(group, asyncio.Semaphore(WINDOW)):
+                mark = _condition(DISRUPTION_TARGET, "True", "PreemptionByScheduler", message)
+                deleted = await evict(self._handle, victim, mark)
         except EvictionError as error:
             self._started.discard(victim.uid)
             self._report(group, error)

@@ -1,6 +1,9 @@
 """Victims are evicted as Volcano does it, and only once."""
 
-from tests.cycle.group.rig import member, preempting_rig
+import asyncio
+
+from scheduler.volcano import evictions
+from tests.cycle.group.rig import PREEMPTING, GroupRig, member, preempting_rig
 
 
 async def test_a_victim_gets_conditions_and_an_event():
@@ -64,3 +67,23 @@ async def test_only_a_successful_eviction_is_logged_with_its_group(caplog):
     rig.writer.failing.clear()
     await rig.turn()
     assert f"Group default/g evicted pod default/low0 on node {rig.pod('low0').spec.node_name} (preempt)" in caplog.text
+
+
+async def test_a_group_evicts_a_window_at_a_time(monkeypatch):
+    monkeypatch.setattr(evictions, "WINDOW", 2)
+    rig, started, done = GroupRig(4, conf=PREEMPTING), [], asyncio.Event()
+    rig.add_gang("low", 4, minMember=0)
+    rig.put(*(member("low", index).on("n0").set("status.phase", "Running") for index in range(4)))
+    rig.add_gang("g", 1, cpu=4, priorityClassName="high")
+
+    async def delete_pod(namespace, name, uid):
+        started.append(name)
+        return await done.wait()
+
+    rig.writer.delete_pod = delete_pod
+    await rig.runner.step()
+    await asyncio.sleep(0)
+    assert len(started) == 2
+    done.set()
+    await rig.scheduler.settle()
+    assert len(started) == 4

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from scheduler.api.objects import PodCondition
 from scheduler.framework import names
-from scheduler.framework.eviction import EvictionError, NotReservedError, evict, reserve_room
+from scheduler.framework.eviction import WINDOW, EvictionError, NotReservedError, evict, reserve_room
 from scheduler.framework.gather import gather_errors
 from scheduler.metrics import labels
 from scheduler.plugins.defaultpreemption import messages
@@ -153,7 +153,7 @@ class Executor:
         doubtful = [victim for victim in victims if self.failures.has_failed(victim)]
         others = [victim for victim in victims if not self.failures.has_failed(victim)]
         for batch in filter(None, (doubtful, others)):
-            if problems := await gather_errors(map(preempt, batch)):
+            if problems := await gather_errors(map(preempt, batch), at_once=WINDOW):
                 self._report(preemptor, problems, batch[0])
                 return True
         return False

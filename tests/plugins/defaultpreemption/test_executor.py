@@ -8,6 +8,7 @@ import msgspec
 import pytest
 
 from scheduler.cache.state import ClusterState
+from scheduler.framework.eviction import WINDOW
 from scheduler.framework.handle import Handle
 from scheduler.framework.interface import Eviction
 from scheduler.plugins.defaultpreemption.executor import Executor
@@ -332,3 +333,17 @@ async def test_without_the_gate_all_go_at_once_and_nobody_is_held_back(problem):
     assert ("nominate less ''" in world.calls) is not problem
     assert world.activated == (["default/urgent"] if problem else [])
     assert world.result("success") == world.result("error") == 0
+
+
+async def test_many_victims_are_evicted_a_window_at_a_time():
+    world = World()
+    names = [f"v{index}" for index in range(2 * WINDOW)]
+    for name in names:
+        world.block(name)
+    world.start(*map(world.victim, names))
+    await turns()
+    assert len(world.calls) == 2 * WINDOW  # a condition and a deletion each
+    for gate in world.gates.values():
+        gate.set()
+    await world.finish()
+    assert sorted(call for call in world.calls if call.startswith("delete")) == sorted(f"delete {n}" for n in names)
