@@ -9,8 +9,6 @@ from typing import Any
 
 import yaml
 
-from scheduler.api.reservation import KEY, taint_for
-
 ROOT = Path(__file__).resolve().parent.parent
 CHART = ROOT / "charts" / "berth"
 #: Arguments that make helm use the default values, or those of one of the files in the chart's folder ci.
@@ -86,5 +84,7 @@ def configuration(objects: Objects) -> Object:
 
 def reservation(scheduler_name: str, uid: str = "0123abcd") -> Object:
     """The taint with which a scheduler reserves a node."""
+    from scheduler.api.reservation import KEY, taint_for  # The chaos harness must not load the code that it checks.
+
     value = taint_for(scheduler_name, uid).value
     return {"key": KEY, "value": value, "effect": "NoSchedule", "timeAdded": "2026-01-01T00:00:00Z"}

@@ -290,7 +290,7 @@ class TestMultiplexed:
 
         async with Http2Server(authority.issue_cert("127.0.0.1")) as server:
             connection = Connection(server.url, offering, multiplexed=offering)
-            async with Session(connection, qps=10, burst=2, observer=Observer()) as session:
+            async with Session(connection, qps=0.01, burst=2, observer=Observer()) as session:
 
                 def begin():
                     return session.begin("POST", "/x", body=b"mine", heard=heard.put_nowait)

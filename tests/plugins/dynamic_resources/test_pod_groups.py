@@ -7,6 +7,7 @@ import pytest
 from scheduler.devices.allocator import Allocator
 from scheduler.devices.usage import HOLDS
 from scheduler.plugins.dynamic_resources import budget, evaluation
+from tests.cycle.rig import Clock
 from tests.fakes.devices import ClaimAccess, allocated, claim, device_class, gpus, resource_slice, user
 from tests.gangs.rig import GangRig, machine, member
 
@@ -66,13 +67,14 @@ async def test_a_gang_of_which_no_member_was_tried_gets_kube_schedulers_error():
 async def test_the_members_searches_share_one_filter_timeout_in_a_live_scheduler(monkeypatch, live, bound):
     rig = GpuRig(6)
     rig.queue.throttle.enabled = live
+    clock = rig.clock if live else Clock()  # A simulation's own clock stands still during an attempt.
     for module in (budget, evaluation):
-        monkeypatch.setattr(module, "time", SimpleNamespace(monotonic=rig.clock))
-    solve, start = Allocator.solve, rig.clock.now
+        monkeypatch.setattr(module, "time", SimpleNamespace(monotonic=clock))
+    solve, start = Allocator.solve, clock.now
 
     def for_three_seconds(allocator, plan, node, views, tick):
         for _ in range(30):
-            rig.clock.advance(0.1)
+            clock.advance(0.1)
             tick()
         return solve(allocator, plan, node, views, tick)
 
@@ -80,5 +82,5 @@ async def test_the_members_searches_share_one_filter_timeout_in_a_live_scheduler
     rig.gpu_gang("g", 6)
     await rig.step()
     assert len(rig.bound()) == bound
-    assert (rig.clock.now - start < 10.5) == live
+    assert (clock.now - start < 10.5) == live
     assert any("timed out trying to allocate devices" in note for note in rig.notes()) == live
