@@ -43,9 +43,10 @@ def explain(history: History, leader_faults: Collection[str]) -> list[Loss]:
         if isinstance(record, Lease):
             renewed[record.holder] = record.time
         elif _shows_loss(record) and record.process in renewed and record.process not in losses:
+            own = [one for one in hindrances if one.process == record.process]
             # The last renewal that the API server accepted may have been too late for the leader.
-            start = min(renewed[record.process], record.time - RENEW_DEADLINE)
-            seconds = _shares([one for one in hindrances if one.process == record.process], start, record.time)
+            start = min(_sent_at(renewed[record.process], own), record.time - RENEW_DEADLINE)
+            seconds = _shares(own, start, record.time)
             cause = next((name for name in seconds if name in leader_faults), next(iter(seconds), UNEXPLAINED))
             losses[record.process] = Loss(record.time, record.process, cause, seconds)
     return list(losses.values())
@@ -54,6 +55,12 @@ def explain(history: History, leader_faults: Collection[str]) -> list[Loss]:
 def _shows_loss(record: Record) -> bool:
     """Return whether this is the log line, or the exit that follows it. The line is lost if the log is blocked."""
     return isinstance(record, LeaseLost) or (isinstance(record, Exit) and record.code == 1)
+
+
+def _sent_at(accepted: float, hindrances: list[Hindrance]) -> float:
+    """Return when a renewal was sent, which is where its term begins. That differs only for a slow one."""
+    slow = (one for one in hindrances if one.cause == API_SLOW)
+    return min((one.time for one in slow if one.time < accepted < one.time + one.seconds + _STEP), default=accepted)
 
 
 def _shares(hindrances: list[Hindrance], start: float, end: float) -> dict[str, float]:

@@ -27,6 +27,11 @@ CASES = {
         REPLICA_STARVED,
         {REPLICA_STARVED: 2, "renewal-hung-once": 1},
     ),
+    "a slow last renewal uses up its own term": (
+        [hindered(API_SLOW, 8.8, 1.2), hindered("renewal-hung-once", 10.2, 1.5)],
+        "renewal-hung-once",
+        {"renewal-hung-once": 1.5, API_SLOW: 1.2},
+    ),
     "a proxy that stands still is no slow API server": (
         [hindered(API_SLOW, 10, 3), hindered(HARNESS_BUSY, 10.5, 2)],
         HARNESS_BUSY,
