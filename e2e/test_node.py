@@ -20,6 +20,7 @@ from e2e.node import __main__ as command_line
 from e2e.node import cache, checks, cluster, host, images
 from e2e.node.host import NodeError
 from e2e.node.machine import Machine
+from scheduler.api import reservation
 
 MACHINE = Machine(disk=Path("disk"), archive=Path("berth.tar"), api_port=6443, kubelet_port=10250)
 ARGUMENTS = MACHINE.arguments(Path("agent"))
@@ -29,6 +30,15 @@ LEASE = {"holderIdentity": "a", "acquireTime": "10:00:00", "leaseTransitions": 2
 
 def pod(**container: object) -> dict:
     return {"metadata": {"name": "web"}, "status": {"containerStatuses": [container] if container else []}}
+
+
+def node_at(version: int, *keys: str) -> dict:
+    metadata = {"name": "node", "resourceVersion": str(version)}
+    return {"metadata": metadata, "spec": {"taints": [{"key": key} for key in keys]}}
+
+
+def victim_at(version: int, name: str = "victim") -> dict:
+    return {"metadata": {"name": name, "resourceVersion": str(version), "deletionTimestamp": "now"}, "status": {}}
 
 
 def replaced(old: str, new: str) -> list[str]:
@@ -93,12 +103,28 @@ def test_only_throttling_between_the_readings_counts():
             checks.throttled(reading, reading)
 
 
+def test_a_preemption_must_reserve_first_evict_one_pod_and_have_none_rejected():
+    nodes, rejected = [node_at(9, reservation.KEY), node_at(20)], pod() | {"status": {"reason": "OutOfcpu"}}
+    checks.preempted_cleanly(nodes, [pod(), victim_at(10), victim_at(21)])
+    for pods, message in (
+        ([victim_at(10), rejected], "the kubelet rejected web: OutOfcpu"),
+        ([victim_at(8), victim_at(10)], "not reserved when victim was evicted"),
+        ([victim_at(21)], "not reserved when victim was evicted"),
+        ([victim_at(10), victim_at(11, "second")], "one is enough"),
+        ([pod()], "one is enough"),
+    ):
+        with pytest.raises(NodeError, match=message):
+            checks.preempted_cleanly(nodes, pods)
+
+
 def test_whatever_an_uninstall_leaves_is_reported():
-    checks.uninstalled([], "/pause\n")
+    checks.uninstalled([], [node_at(1, "example.com/other")], "/pause\n")
+    with pytest.raises(NodeError, match="nodes remain reserved"):
+        checks.uninstalled([], [node_at(1, reservation.KEY)], "")
     with pytest.raises(NodeError, match="pods remain"):
-        checks.uninstalled([pod()], "")
+        checks.uninstalled([pod()], [], "")
     with pytest.raises(NodeError, match="still runs"):
-        checks.uninstalled([], "/opt/berth/bin/python /opt/berth/bin/berth run\n")
+        checks.uninstalled([], [], "/opt/berth/bin/python /opt/berth/bin/berth run\n")
 
 
 def test_a_replica_that_was_killed_or_not_seen_to_end_is_reported():

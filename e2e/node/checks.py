@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from e2e import image
 from e2e.node.host import require
 from e2e.node.machine import ADDRESS, API_SERVICE
+from scheduler.api import reservation
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -69,6 +70,31 @@ def throttled(before: str, after: str) -> int:
     return periods
 
 
+def admitted(pods: Objects) -> None:
+    """The kubelet has not rejected any of the pods, as it does with one that overcommits its node."""
+    for pod in pods:
+        reason = pod["status"].get("reason")
+        require(not reason, f"the kubelet rejected {pod['metadata']['name']}: {reason}: {pod['status'].get('message')}")
+
+
+def is_reserved(node: Object) -> bool:
+    """Return whether a node has Berth's taint."""
+    return any(taint["key"] == reservation.KEY for taint in node["spec"].get("taints", ()))
+
+
+def preempted_cleanly(nodes: Objects, pods: Objects) -> None:
+    """One pod was evicted, the node was reserved before that, and the kubelet rejected none.
+
+    The arguments are all versions of the node and of the pods during one preemption. etcd numbers them in one sequence.
+    """
+    admitted(pods)
+    ending = [pod["metadata"] for pod in pods if "deletionTimestamp" in pod["metadata"]]
+    victims = {victim["name"] for victim in ending}
+    require(len(victims) == 1, f"the victims were {sorted(victims)}, but one is enough")
+    earlier = [node for node in nodes if int(node["metadata"]["resourceVersion"]) < int(ending[0]["resourceVersion"])]
+    require(earlier and is_reserved(earlier[-1]), f"the node was not reserved when {ending[0]['name']} was evicted")
+
+
 def exited_cleanly(pods: Objects) -> None:
     """Each container of the deleted pods exited with 0, so the kubelet did not have to kill it."""
     states = [status["state"] for pod in pods for status in pod["status"]["containerStatuses"]]
@@ -82,7 +108,9 @@ def lease_is_free(lease: Object, now: datetime) -> bool:
     return bool((now - datetime.fromisoformat(lease["renewTime"])).total_seconds() > lease["leaseDurationSeconds"])
 
 
-def uninstalled(pods: Objects, processes: str) -> None:
-    """No pod of the release remains, and the guest's ``processes`` do not include Berth."""
+def uninstalled(pods: Objects, nodes: Objects, processes: str) -> None:
+    """No pod of the release and no reservation remains, and the guest's ``processes`` do not include Berth."""
+    reserved = [node["metadata"]["name"] for node in nodes if is_reserved(node)]
+    require(not reserved, f"nodes remain reserved: {reserved}")
     require(not pods, f"pods remain: {[pod['metadata']['name'] for pod in pods]}")
     require("/opt/berth/" not in processes, f"Berth still runs in the guest:\n{processes}")

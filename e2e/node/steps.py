@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from e2e import image, smoke
 from e2e.chart import CHART
-from e2e.node import checks, commands
+from e2e.node import backlog, checks, commands
 from e2e.node.cluster import HOLLOW_NODE, NAMESPACE, NODE, Cluster, is_ready
 from e2e.node.host import require
 from e2e.node.machine import API_SERVICE, GATEWAY, PATIENCE
@@ -25,6 +25,7 @@ _CTR = "ctr --namespace k8s.io"
 _PODS = "/api/v1/namespaces/default/pods"
 _CPU_LIMIT = "500m"
 _BURST = 100
+_PREEMPTIONS = 3
 # Under emulation a start can take minutes, and starting a container can starve the leader for a default renewDeadline.
 _SLOW_NODE = (
     "--set=startupProbe.failureThreshold=240",
@@ -148,26 +149,61 @@ def cpu_limit(cluster: Cluster) -> str:
     return f"at {_CPU_LIMIT} the leader bound {_BURST} pods, was throttled in {periods} periods, and kept its Lease"
 
 
+def preemption(cluster: Cluster) -> str:
+    """Preempt beside a backlog"""
+    api = cluster.plane.api
+    backlog.fill(cluster, seconds_to_end=3)
+    for number in range(_PREEMPTIONS):
+        backlog.wait_until_full(cluster)
+        name, paths = f"preemptor-{number}", (backlog.NODES, _PODS)
+        versions = {path: api.get(path)["metadata"]["resourceVersion"] for path in paths}
+        backlog.add_preemptor(cluster, name)
+        _require_running(cluster, backlog.wait_until_admitted(cluster, name))
+        cluster.wait("the reservation is lifted", lambda: not backlog.is_reserved(cluster))
+        watches = (api.watch(path, seconds=3, resourceVersion=versions[path]) for path in paths)
+        checks.preempted_cleanly(*([event["object"] for event in events] for events in watches))
+        api.delete(f"{_PODS}/{name}")
+    backlog.wait_until_full(cluster)
+    backlog.remove(cluster)
+    return f"{_PREEMPTIONS} times the node was reserved, one pod was evicted, and the kubelet admitted the preemptor"
+
+
 def uninstall(cluster: Cluster) -> str:
     """helm uninstall"""
     api, path = cluster.plane.api, f"/api/v1/namespaces/{NAMESPACE}/pods"
+    backlog.fill(cluster, seconds_to_end=int(PATIENCE))
+    backlog.add_preemptor(cluster, "holder")
+    cluster.wait("the node is reserved", lambda: backlog.is_reserved(cluster))
     version, start = api.get(path)["metadata"]["resourceVersion"], time.monotonic()
-    cluster.helm("uninstall")
-    cluster.wait("the replicas are gone", lambda: not cluster.replicas())
+    cluster.helm("uninstall", f"--timeout={PATIENCE:.0f}s")
+    cluster.wait("the replicas and the hook's pod are gone", lambda: not api.list(path))
     seconds = time.monotonic() - start
     events = api.watch(path, seconds=5, resourceVersion=version)
     checks.exited_cleanly([event["object"] for event in events if event["type"] == "DELETED"])
-    checks.uninstalled(api.list(path), cluster.guest.run("ps -ww -e -o args"))
+    checks.uninstalled(api.list(path), api.list(backlog.NODES), cluster.guest.run("ps -ww -e -o args"))
     # The roles are deleted first, so the leader can rarely release its Lease.
     cluster.wait("the Lease is free", lambda: checks.lease_is_free(cluster.leases()[0]["spec"], datetime.now(UTC)))
     _require_running(cluster, api.get(f"{_PODS}/under-limit"))
     lease = "expired" if cluster.leases()[0]["spec"].get("holderIdentity") else "was released"
     return (
-        f"the replicas exited with 0 and were gone after {seconds:.0f} s, the Lease {lease}, and bound pods still run"
+        f"the replicas exited with 0 and were gone after {seconds:.0f} s, the Lease {lease}, "
+        "the reservation was lifted, and bound pods still run"
     )
 
 
-STEPS = (isolation, join, install, helm_test, smoke_suite, upgrade, failover, bytecode, cpu_limit, uninstall)
+STEPS = (
+    isolation,
+    join,
+    install,
+    helm_test,
+    smoke_suite,
+    upgrade,
+    failover,
+    bytecode,
+    cpu_limit,
+    preemption,
+    uninstall,
+)
 
 
 def _name(pod: Object) -> str:
