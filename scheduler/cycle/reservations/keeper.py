@@ -55,6 +55,14 @@ _NOT_NEEDED: Final = "it no longer waits for that node"
 _STOPPING: Final = "the scheduler is stopping"
 
 
+_EPOCH_OFFSET: Final = time.time() - time.monotonic()
+
+
+def _steady_time() -> float:
+    """Return the seconds since the epoch, by a clock that nobody can set back and so prolong a reservation."""
+    return time.monotonic() + _EPOCH_OFFSET
+
+
 class _Waiter(NamedTuple):
     """Evictions that wait. `nodes` are those of their victims that the holder has asked for."""
 
@@ -81,7 +89,7 @@ class Reservations(Reserver):
         *,
         percent: int,
         timeout: float,
-        clock: Callable[[], float] = time.time,
+        clock: Callable[[], float] = _steady_time,
     ) -> None:
         self._scheduler = scheduler
         self._state = scheduler.state
