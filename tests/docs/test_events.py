@@ -19,6 +19,7 @@ FORWARDED = {
     "scheduler/contrib/capacity_scheduling/problems.py: reason",
     "scheduler/cycle/failure.py: reason",
     "scheduler/cycle/isolation.py: reason",
+    "scheduler/cycle/reservations/reports.py: reason",
     "scheduler/framework/handle.py: reason",
     "scheduler/operator/controller.py: reason",
     "scheduler/operator/plugin_status/keeper.py: notice.reason",

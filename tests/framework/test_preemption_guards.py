@@ -3,7 +3,6 @@
 import pytest
 
 from scheduler.config.load import load_config
-from scheduler.plugins.registry import IN_TREE
 from scheduler.sdk import simulate
 from tests.contrib.capacity_scheduling.quotas import quota
 from tests.contrib.coscheduling.rig import node, pod
@@ -59,9 +58,7 @@ async def test_a_pod_within_its_quota_preempts_as_usual(plugins):
 
 async def test_a_pod_group_evicts_the_pods_that_use_its_quota(monkeypatch):
     document = configuration("elastic-quotas", schedulerName="default-scheduler", plugins=LAYOUTS["preFilter only"])
-    monkeypatch.setattr(
-        gangs, "default_config", lambda **gates: load_config(document, source="", known_plugins=IN_TREE, **gates)
-    )
+    monkeypatch.setattr(gangs, "load_config", lambda _default, **options: load_config(document, **options))
     rig = gangs.GangRig()
     rig.cluster.put(quota("default", 1, 1))
     rig.group("g", 1, priority=9)

@@ -53,15 +53,15 @@ def test_no_pod_is_lost_or_popped_twice(steps):
     assert sorted(each.name for each in iter(active.pop, None)) == sorted(expected)
 
 
-def slow_down(rig):
-    """Enable the throttle as `berth run` does, and make the attempts of pods named "slow..." take 10 s."""
+def slow_down(rig, seconds=10):
+    """Enable the throttle as `berth run` does, and make the attempts of pods named "slow..." take that long."""
     wire(rig.scheduler)
     isolate_tenants(rig.scheduler)
     rig.queue.throttle.clock = rig.clock
     decide = rig.scheduler.algorithm.decide
 
     def slowly(profile, info, **options):
-        rig.clock.advance(10 if info.name.startswith("slow") else 0)
+        rig.clock.advance(seconds if info.name.startswith("slow") else 0)
         return decide(profile, info, **options)
 
     rig.scheduler.algorithm.decide = slowly
@@ -102,7 +102,7 @@ async def test_a_rejected_pod_is_not_popped_from_backoff_during_a_rest_and_keeps
 
 async def test_a_slow_pod_group_throttles_the_next_one():
     rig = GangRig()
-    slow_down(rig)
+    slow_down(rig, 4)  # A group's search is given up after 10 s.
     rig.put(machine("a", 9))
     for name in ("first", "slow", "then"):
         rig.group(name, 2)
