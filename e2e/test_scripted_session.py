@@ -87,6 +87,7 @@ def play(stage: Stage) -> Iterator[None]:
     yield
     stage.delete("huge")
     stage.delete("patient")
+    stage.delete("lost")  # It fits on either node, so Berth would reserve its node against kube-scheduler's copy.
     yield
     api.create(
         {
