@@ -7,7 +7,7 @@ from collections import defaultdict
 from typing import TYPE_CHECKING, NamedTuple
 
 from e2e.chaos.device_checker import DOUBLE_ALLOCATION, MISSING_DEVICE, DeviceReplay
-from e2e.chaos.history import Audit, Exit, Gang, Lease, Pod, Queue, TaskFailed, Unhandled, Write
+from e2e.chaos.history import RIVAL, Audit, Exit, Gang, Lease, Pod, Queue, TaskFailed, Unhandled, Write
 from e2e.chaos.reservation_checker import (
     LEFTOVER_TAINT,
     LOST_TAINT,
@@ -135,7 +135,7 @@ class _Replay:
 
     def apply(self, record: Record) -> Iterator[tuple[str, str]]:
         match record:
-            case Pod(unschedulable=True, deleted=False) if record.node:
+            case Pod(unschedulable=True, deleted=False) if record.node and record.role != RIVAL:
                 yield STALE_CONDITION, f"{record.name} is bound and has PodScheduled=False"
             case Lease():
                 self._leaders.add(record.holder)

@@ -68,6 +68,7 @@ ARENA = [*QUEUE, Queue(0, "queue", {"cpu": 2}, arena=True)]
 START = [NODE, Lease(0, 1, "a"), pod("first"), write("a"), pod("first", "node")]
 
 CORRECT = {
+    "kube-scheduler's own late patch": [pod("other", "node", unschedulable=True, role=RIVAL)],
     "device reused": [*USED, user("p", "node", deleted=True), Claim(0, "p"), claim("q", "q"), user("q", "node")],
     "device of a deleted claim reused": [claim("p"), claim("p", deleted=True), claim("q")],
     "claim shared": [*QUEUE, *USED, claim("p", "p", "q"), user("q", "node", claim="p")],
