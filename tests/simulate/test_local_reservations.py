@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 import pytest
 
 from scheduler.api.decode import decode_as
@@ -17,6 +19,7 @@ from scheduler.simulate.inputs.decoding import decode_declared
 from scheduler.simulate.inputs.live import Live
 from scheduler.simulate.inputs.manifests import read_manifests
 from scheduler.simulate.local_explain import LocalCluster
+from scheduler.simulate.volcano.local import LocalInput, simulation_of
 from tests.builders import pod
 from tests.explain.text.test_groups import lines
 from tests.fakes.reserved import FACT, HOLDER, UID, reserved
@@ -61,6 +64,22 @@ def test_the_profiles_of_one_configuration_share_their_reservations():
     packed = pod("packed").scheduler("binpack").build()
     cluster = LocalCluster([*OBJECTS, packed], {"binpack"}, config("berth", "binpack"))
     assert cluster.pod(packed).evaluation.decision.feasible.names == ("n1",)
+
+
+@pytest.mark.parametrize(("names", "keys"), [((), [KEY]), (("berth",), [])])
+def test_a_prepared_simulation_keeps_all_reservations_unless_it_is_given_a_scheduler(monkeypatch, names, keys):
+    async def read_cluster(*_, **__):
+        return Live(OBJECTS)
+
+    async def read_kinds(*_):
+        return [], []
+
+    monkeypatch.setattr("scheduler.simulate.volcano.local.read_cluster", read_cluster)
+    monkeypatch.setattr("scheduler.simulate.volcano.local.read_kinds", read_kinds)
+    found = LocalInput([], ("", ""), print)
+    build = partial(simulation_of, config("berth"), FeatureGates(), None, "volcano")
+    nodes = found.prepared(build, found.world((), "volcano"), *names).scheduler.state.nodes
+    assert [taint.key for taint in nodes.node(nodes.rows["n1"]).spec.taints] == keys
 
 
 @pytest.mark.parametrize("kind", inputs.KINDS)

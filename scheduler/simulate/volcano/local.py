@@ -82,9 +82,16 @@ class LocalInput:
         return World(self.manifests.objects, self.manifests.workloads.values())
 
     def prepared(
-        self, build: Callable[[World], Simulation], world: World, scheduler_name: str, profiles: Collection[str] = ()
+        self,
+        build: Callable[[World], Simulation],
+        world: World,
+        scheduler_name: str = "",
+        profiles: Collection[str] = (),
     ) -> Simulation:
-        """Return a simulation that has its objects, and that will not run. See `apply_reservations` for the names."""
+        """Return a simulation that has its objects, and that will not run.
+
+        See `apply_reservations` for the names. Without a name, every reservation counts as another scheduler's.
+        """
         try:
             simulation = build(world)
         except (AdmissionError, ChangeError) as exc:
