@@ -1,4 +1,22 @@
-"""The version of Berth, and the kube-scheduler whose decisions it takes."""
+"""The version of Berth, and the Kubernetes releases whose kube-scheduler it reproduces."""
 
 __version__ = "0.1.0"
 KUBERNETES_VERSION = "v1.37.2"
+
+Release = tuple[int, ...]
+"""A minor release of Kubernetes, such as (1, 37)."""
+
+BASE_RELEASE: Release = (1, 37)
+"""The release of `KUBERNETES_VERSION`. Its rules also apply to older clusters, and to files that name no release."""
+RELEASES: tuple[Release, ...] = (BASE_RELEASE, (1, 38))
+"""The releases that Berth can emulate, oldest first. It knows no API field that is newer than the last."""
+
+
+def release_text(release: Release) -> str:
+    """Return "1.37" for (1, 37)."""
+    return ".".join(map(str, release))
+
+
+def emulated_for(server: Release) -> Release:
+    """Return the release that Berth emulates on a server: the nearest one, or the base for an unknown (empty) one."""
+    return max((release for release in RELEASES if release <= server), default=BASE_RELEASE)

@@ -15,6 +15,7 @@ from scheduler.config.types import API_VERSION, KIND
 from scheduler.framework.handle import Handle
 from scheduler.framework.registry import discover
 from scheduler.plugins.registry import IN_TREE
+from scheduler.version import BASE_RELEASE, Release
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
@@ -35,13 +36,13 @@ def all_plugins() -> Mapping[str, Factory]:
     return discover(IN_TREE)
 
 
-def supported_gates(texts: Iterable[str]) -> tuple[FeatureGates, list[str]]:
-    """Parse the values of --feature-gates; return the gates and any warnings.
+def supported_gates(texts: Iterable[str], release: Release = BASE_RELEASE) -> tuple[FeatureGates, list[str]]:
+    """Parse the values of --feature-gates for an emulated release; return the gates and any warnings.
 
     Raises FeatureGateError for values that kube-scheduler rejects, and for changes to gates that Berth supports only at
     their default.
     """
-    gates = FeatureGates.parse(*texts)
+    gates = FeatureGates.parse(*texts, release=release)
     if unsupported := gates.unsupported():
         listed = ", ".join(unsupported)
         raise FeatureGateError(f"--feature-gates: not supported by Berth: {listed}; see `berth config features`")
@@ -79,7 +80,7 @@ def check_plugins(
     config: KubeSchedulerConfiguration, *, gates: FeatureGates, registry: Mapping[str, Factory], source: str
 ) -> list[Profile]:
     """Validate plugin arguments by building the profiles on an empty cluster, and return them. Raises ConfigError."""
-    handle = Handle(ClusterState(), MemoryWriter(MemoryCluster()), gates.enabled)
+    handle = Handle(ClusterState(), MemoryWriter(MemoryCluster()), gates.enabled, release=gates.release)
     return list(build_profiles(config, registry, handle, source=source).values())
 
 

@@ -16,6 +16,7 @@ from scheduler.framework.pod_index import PodIndex
 from scheduler.framework.waiting import WaitingPods
 from scheduler.framework.watched import Declarations, Watched
 from scheduler.metrics.scheduler_metrics import SchedulerMetrics
+from scheduler.version import BASE_RELEASE, Release
 
 if TYPE_CHECKING:
     from scheduler.api.kinds import Kind
@@ -141,6 +142,8 @@ class Handle(msgspec.Struct, frozen=True):
     """Tells `--stall-timeout` that a long search, which is certain to end, has advanced."""
     before_evicting: Callable[[PodInfo, Sequence[PodInfo]], Awaitable[str]] = _reserve_nothing
     """(preemptor, victims) -> "" once the preemptor's nodes are reserved against other schedulers, or why not."""
+    release: Release = BASE_RELEASE
+    """The emulated Kubernetes release, such as (1, 37). It selects the behavior that no feature gate controls."""
 
     def watched(self, kind: Kind[T]) -> Watched[T]:
         """Return the cached objects of a kind in the plugin's `watches`."""

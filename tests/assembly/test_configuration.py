@@ -79,9 +79,9 @@ def test_all_plugins_include_those_in_tree():
 
 def test_gates_that_berth_does_not_have_are_refused():
     with pytest.raises(
-        FeatureGateError, match="not supported by Berth: DRAListTypeAttributes=true; see `berth config features`"
+        FeatureGateError, match="not supported by Berth: DRADerivedAttributes=true; see `berth config features`"
     ):
-        supported_gates(["DRAListTypeAttributes=true"])
+        supported_gates(["DRADerivedAttributes=true"])
 
 
 def test_gates_that_make_no_difference_are_taken_with_their_warnings():

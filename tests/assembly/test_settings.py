@@ -109,7 +109,7 @@ def test_the_command_may_change_the_configuration_before_its_plugins_are_tried(f
     ("arguments", "error", "said"),
     [
         (["--config=/nonexistent"], FileNotFoundError, "/nonexistent"),
-        (["--feature-gates=DRAListTypeAttributes=true"], FeatureGateError, "not supported by Berth"),
+        (["--feature-gates=DRADerivedAttributes=true"], FeatureGateError, "not supported by Berth"),
         (["--secure-port=99999"], ConfigError, "--secure-port 99999 must be between 0 and 65535"),
         (["--tls-cert-file=a"], ConfigError, "have to be given together"),
         (["--leader-elect-lease-duration=1s"], ConfigError, "leaderElection"),

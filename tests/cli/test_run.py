@@ -108,7 +108,7 @@ def test_the_effective_configuration_is_written_and_nothing_is_run(run, file, tm
 @pytest.mark.parametrize(
     ("arguments", "told"),
     [
-        (["--feature-gates=DRAListTypeAttributes=true"], "not supported by Berth: "),
+        (["--feature-gates=DRADerivedAttributes=true"], "not supported by Berth: "),
         (["--feature-gates=Nonsense=true"], "unrecognized feature gate: Nonsense"),
         (["--config=/nonexistent/berth.yaml"], "/nonexistent/berth.yaml: No such file or directory"),
         (["--secure-port=99999"], "--secure-port 99999 must be between 0 and 65535"),

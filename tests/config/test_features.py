@@ -7,6 +7,7 @@ from scheduler.config.features import (
     SWITCHABLE_GATES,
     FeatureGateError,
     FeatureGates,
+    all_gates,
     known_gates,
 )
 
@@ -21,7 +22,7 @@ def test_defaults_are_those_in_force_and_not_those_of_the_source_alone():
 
 
 def test_all_gates_of_the_scheduler_are_known():
-    assert set(known_gates()) >= SCHEDULER_GATES >= SWITCHABLE_GATES
+    assert set(all_gates()) >= SCHEDULER_GATES >= SWITCHABLE_GATES
 
 
 def test_defaults_satisfy_their_own_dependencies():
@@ -143,3 +144,53 @@ def test_the_listing_has_each_gate_of_the_scheduler_with_stage_default_and_use()
     assert "OpportunisticBatching=false (BETA - default=true)" in lines
     assert "PodGroupPreemptionPolicy=false (ALPHA - default=false) default only" in lines
     assert "DynamicResourceAllocation=true (GA - default=true) locked" in lines
+
+
+NEXT = (1, 38)
+
+
+@pytest.mark.parametrize(
+    ("name", "base", "following"),
+    [
+        ("DRAListTypeAttributes", False, True),
+        ("DRAFractionalCapacityRange", False, True),
+        ("DRAOptionalNodeOperations", False, True),
+        ("DRANodeAllocatableResources", False, False),  # on only from compatibility version 1.38
+        ("DynamicResourceAllocation", True, True),  # removed
+        ("AllocatorPoolBufferCap", False, True),  # new
+    ],
+)
+def test_defaults_follow_the_release(name, base, following):
+    assert (FeatureGates().enabled(name), FeatureGates(release=NEXT).enabled(name)) == (base, following)
+
+
+def test_the_defaults_of_each_release_are_supported():
+    assert FeatureGates().unsupported() == FeatureGates(release=NEXT).unsupported() == []
+
+
+def test_explicit_values_outlast_a_change_of_release():
+    gates = FeatureGates.parse("DRAListTypeAttributes=false,GenericWorkload=true").at(NEXT)
+    assert (gates.release, gates.enabled("DRAListTypeAttributes")) == (NEXT, False)
+    assert gates.enabled("PodGroupPreemptionPolicy")
+    assert not gates.at((1, 37)).enabled("PodGroupPreemptionPolicy")
+
+
+@pytest.mark.parametrize(
+    ("text", "release", "warning"),
+    [
+        ("PodGroupPreemptionPolicy=false", NEXT, "Kubernetes 1.38 has no such gate"),
+        ("WatchList=false", NEXT, "Kubernetes 1.38 locks the gate"),
+        ("CgroupOptions=true", (1, 37), "Kubernetes 1.37 has no such gate"),
+    ],
+)
+def test_a_value_that_only_another_release_accepts_is_ignored_with_a_warning(text, release, warning):
+    gates = FeatureGates.parse(text, release=release)
+    name = text.partition("=")[0]
+    assert gates.warnings() == [f"feature gate {text} has no effect: {warning}"]
+    assert gates.enabled(name) == FeatureGates(release=release).enabled(name)
+    assert gates.unsupported() == []
+
+
+@pytest.mark.parametrize("release", [(1, 37), NEXT])
+def test_an_unsupported_gate_is_reported_on_every_release(release):
+    assert FeatureGates({"DRAPreemption": True}, release).unsupported() == ["DRAPreemption=true"]
