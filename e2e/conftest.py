@@ -19,6 +19,8 @@ if TYPE_CHECKING:
 
     from playwright.async_api import Browser
 
+collect_ignore_glob = ["test_next*.py"]  # They need programs of their own, and run only when named: `make test-next`.
+
 _NEEDS = {
     "control_plane": ("etcd", "kube-apiserver", "kube-scheduler", "kubectl"),
     "controlled": ("etcd", "kube-apiserver", "kube-controller-manager"),
@@ -39,6 +41,7 @@ _NEEDS = {
     "device_cluster": ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"),
     "volcano_cluster": ("etcd", "kube-apiserver"),
     "all_versions": ("etcd", "kube-apiserver"),
+    "next_programs": ("etcd", f"kube-apiserver-{tools.NEXT_KUBERNETES}", f"kube-scheduler-{tools.NEXT_KUBERNETES}"),
 }
 # Parallel runs give all tests of one of these session fixtures to one worker. Its control plane then starts once, and
 # sees the tests in the same order in every run.
@@ -176,6 +179,11 @@ def kubelet_stand_in() -> None:
 @pytest.fixture(scope="session")
 def session_programs() -> None:
     """Asked for by tests that go through recorded sessions, for the same reason."""
+
+
+@pytest.fixture(scope="session")
+def next_programs() -> None:
+    """Asked for by tests of the next Kubernetes release, for the same reason."""
 
 
 @pytest.fixture(scope="session")

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 from e2e import tools
+from e2e.controlplane import Options
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -87,6 +88,43 @@ class TestBuild:
         with pytest.raises(tools.ToolError, match="building oracle failed"):
             tools.binary("oracle")
         assert list(tools.cached("oracle").parent.iterdir()) == []
+
+
+class TestNextRelease:
+    SERVER = f"kube-apiserver-{tools.NEXT_KUBERNETES}"
+
+    def test_its_module_requires_that_release(self):
+        assert tools.version(self.SERVER).startswith(f"v{tools.NEXT_KUBERNETES}.")
+
+    def test_only_its_programs_get_its_toolchain(self, empty: Path, monkeypatch: pytest.MonkeyPatch):
+        monkeypatch.setenv("GOTOOLCHAIN", "local")
+        program(empty / "path" / "go", 'while [ "$1" != -o ]; do shift; done; echo $GOTOOLCHAIN > "$2"')
+        toolchain = tools.binary(self.SERVER).read_text()
+        assert f"\ntoolchain {toolchain}" in (tools.HERE / "next" / "go.mod").read_text()
+        assert tools.binary("kube-apiserver").read_text() == "local\n"
+
+    def test_it_is_not_built_unless_named(self, monkeypatch: pytest.MonkeyPatch):
+        asked: list[str] = []
+        monkeypatch.setattr(tools, "binary", asked.append)
+        assert tools.main(["build"]) == 0
+        assert "kube-apiserver" in asked
+        assert [name for name in asked if name.endswith(tools.NEXT_KUBERNETES)] == []
+
+    @pytest.mark.parametrize(
+        ("kubernetes", "server", "manager", "emulated"),
+        [
+            ("", "kube-apiserver", "kube-controller-manager", ""),
+            ("1.31", "kube-apiserver-1.31", "kube-controller-manager-1.31", ""),
+            ("1.36", "kube-apiserver", "kube-controller-manager", "1.36"),
+            (tools.NEXT_KUBERNETES, SERVER, "kube-controller-manager", ""),
+        ],
+    )
+    def test_a_control_plane_selects_it_like_an_older_one(
+        self, kubernetes: str, server: str, manager: str, emulated: str
+    ):
+        options = Options(kubernetes=kubernetes)
+        programs = [options.program(name) for name in ("etcd", "kube-apiserver", "kube-controller-manager")]
+        assert (programs, options.emulated_version) == (["etcd", server, manager], emulated)
 
 
 class TestCacheName:

@@ -7,8 +7,8 @@
 3. in the cache, ``$BERTH_TOOLS_CACHE`` or ``${XDG_CACHE_HOME:-~/.cache}/berth/tools``, in a folder named after the
    version and a hash of everything that the program is built from;
 
-and else it is built there with ``go build``. All builds use one set of flags, so that Go's build cache is shared
-between them, and a file lock lets only one run at a time: a cold build of the control plane is about
+and else it is built there with ``go build``. The builds of a toolchain use one set of flags, so that Go's build cache
+is shared between them, and a file lock lets only one run at a time: a cold build of the control plane is about
 20 CPU minutes and 6 GB of caches. The programs in ``e2e.packaged`` are installed, not built.
 
     python -m e2e.tools build [NAME...]    build what is missing (everything unless named)
@@ -41,6 +41,8 @@ KUBERNETES = "k8s.io/kubernetes"
 _BUILT_FROM = (".go", ".yaml")
 _CLUSTER = HERE / "controlplane" / "local"
 """What Go programs bring up a control plane with."""
+NEXT_KUBERNETES = "1.38"
+"""The minor version that ``next/go.mod`` requires."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -105,6 +107,17 @@ TOOLS: dict[str, Tool] = {
         takes="minutes",
     ),
     "kind": Tool(package="sigs.k8s.io/kind", versioned_by="sigs.k8s.io/kind", module=HERE / "kind", on_path=True),
+    # Another toolchain shares nothing with the build cache of the rest, so these are compiled as cheaply as can be.
+    **{
+        f"{program}-{NEXT_KUBERNETES}": Tool(
+            package=f"{KUBERNETES}/cmd/{program}",
+            module=HERE / "next",
+            takes="some ten minutes",
+            flags=("-gcflags=all=-N -l -dwarf=false",),
+            on_demand=True,
+        )
+        for program in ("kube-apiserver", "kube-scheduler")
+    },
 }
 CONTROL_PLANE = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
 
@@ -186,6 +199,12 @@ def _flags(name: str) -> list[str]:
     return ["-trimpath", "-buildvcs=false", "-ldflags", ldflags, *_tool(name).flags]
 
 
+def _toolchain(tool: Tool) -> dict[str, str]:
+    """The environment that makes Go fetch and use the toolchain that go.mod names, if it names one."""
+    named = re.search(r"^toolchain (\S+)", (tool.module / "go.mod").read_text(), re.MULTILINE)
+    return {"GOTOOLCHAIN": named[1]} if named else {}
+
+
 def _build(name: str, tool: Tool, target: Path) -> None:
     go = shutil.which("go")
     if go is None:
@@ -194,7 +213,8 @@ def _build(name: str, tool: Tool, target: Path) -> None:
         if tool.in_assets:
             ways += f", or set KUBEBUILDER_ASSETS to a folder that holds {name} {version(name)}"
         raise ToolError(f"{name} {version(name)} has to be built and there is no Go here: {ways}")
-    with exclusive("build"):
+    toolchain = _toolchain(tool)
+    with exclusive("-".join(["build", *toolchain.values()])):
         if target.exists():  # the build that we waited for was this one
             return
         report(f"building {name} {version(name)} (the first time: {tool.takes})")
@@ -205,7 +225,7 @@ def _build(name: str, tool: Tool, target: Path) -> None:
             done = subprocess.run(
                 [go, "build", *_flags(name), "-o", partial, tool.package],
                 cwd=tool.module,
-                env={**os.environ, "CGO_ENABLED": "0", "GOWORK": "off"},
+                env={**os.environ, "CGO_ENABLED": "0", "GOWORK": "off", **toolchain},
                 check=False,
             )
             if done.returncode != 0:

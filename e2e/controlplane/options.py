@@ -6,7 +6,8 @@ import os
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from e2e.packaged import OLDER_KUBERNETES
+from e2e.packaged import PACKAGED
+from e2e.tools import TOOLS
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -24,8 +25,9 @@ class Options:
     new node. ServiceAccount stays on, for it is part of what a pod's creation is; it refuses pods in a namespace
     without the ServiceAccount ``default``, which kube-controller-manager makes, or
     ``ControlPlane.create_namespace``.
-    ``kubernetes`` is an older minor version to run (``"1.31"``; default ``$BERTH_E2E_KUBERNETES``): the real release
-    if it is packaged, else the current one with ``--emulated-version``.
+    ``kubernetes`` is another minor version to run (``"1.31"``; default ``$BERTH_E2E_KUBERNETES``): the real release
+    if ``e2e.tools`` has its kube-apiserver, else the current one with ``--emulated-version``. A component that
+    ``e2e.tools`` lacks for that release stays the current one.
     ``controllers`` are those that kube-controller-manager runs.
     ``programs`` replaces components with other programs of ``e2e.tools`` (``{"etcd": "etcd-3.4"}``).
     ``directory`` gets configuration and logs and is kept; without it they go into a temporary folder that is
@@ -49,9 +51,12 @@ class Options:
     @property
     def emulated_version(self) -> str:
         """The version that the components must emulate, or "" for none."""
-        return "" if self.kubernetes in OLDER_KUBERNETES else self.kubernetes
+        return self.kubernetes if self._of_release("kube-apiserver") == "kube-apiserver" else ""
 
     def program(self, component: str) -> str:
         """Return the name in ``e2e.tools`` of the program that runs a component."""
-        packaged = component.startswith("kube-") and self.kubernetes in OLDER_KUBERNETES
-        return self.programs.get(component, f"{component}-{self.kubernetes}" if packaged else component)
+        return self.programs.get(component, self._of_release(component))
+
+    def _of_release(self, component: str) -> str:
+        name = f"{component}-{self.kubernetes}"
+        return name if component.startswith("kube-") and (name in TOOLS or name in PACKAGED) else component
