@@ -28,6 +28,7 @@ class Case(NamedTuple):
 LEADER, STANDBY = (f'leader_election_master_status{{instance="{name}"}}' for name in "ab")
 STALENESS = 'berth_cache_staleness_seconds{resource="pods"}'
 ERRORS = 'scheduler_schedule_attempts_total{result="error"}'
+UNSUPPORTED = "berth_kubernetes_version_unsupported{}"
 HEALTHY = {"up{}": "1+0x40", LEADER: "1+0x40", STANDBY: "0+0x40", STALENESS: "20+0x40"}
 COUNTERS = {
     "BerthConfigurationRefused": 'berth_config_reloads_total{source="file",result="rejected"}',
@@ -84,6 +85,8 @@ CASES = {
     "other taints": Case("", {taint("berth-2"): "1+0x40", taint(key="gpu"): "1+0x40"}),
     "reservations denied": Case("BerthReservationsDenied", {"berth_reservations_denied{}": "0+0x30 1+0x10"}),
     "reservations denied briefly": Case("", {"berth_reservations_denied{}": "0+0x35 1+0x2 0+0x2"}),
+    "newer Kubernetes": Case("BerthKubernetesVersionUnsupported", {UNSUPPORTED: "0+0x30 1+0x10"}),
+    "Berth upgraded": Case("", {UNSUPPORTED: "1+0x30 0+0x10"}),
     **{f"{alert} from zero": Case(alert, {name: "0+0x35 1+0x5"}) for alert, name in COUNTERS.items()},
     **{f"{alert} first scraped at 1": Case(alert, {name: "_x35 1+0x5"}) for alert, name in COUNTERS.items()},
 }

@@ -131,6 +131,14 @@ spec:
           annotations:
             summary: A node was given more Pods than its resources or ports allow.
             description: Another scheduler may have bound a Pod to the same room, and the kubelet may reject one of them. The Pod and the node have NodeOvercommitted events.
+        - alert: BerthKubernetesVersionUnsupported
+          expr: max(berth_kubernetes_version_unsupported{ {{- $job -}} }) == 1
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: Kubernetes is newer than the newest release that Berth knows.
+            description: Release {{ .Release.Name }} may ignore new fields that affect scheduling. Upgrade Berth; see docs/kubernetes-versions.md.
         {{- $reservations := include "berth.reservations" . | fromJson }}
         {{- $owners := include "berth.reservationOwners" $reservations.names | fromJsonArray | join "|" | replace "." "[.]" }}
         {{- /* Helm has no function that parses a duration, but it can add one to a date. */}}
