@@ -13,6 +13,7 @@ SETS ?= 300
 SCENARIOS ?= 200
 FAULTS ?= 1000
 FUZZ_SECONDS ?= 60
+KIND_FLAGS ?=
 KUBERNETES ?= 1.31 1.32 1.33 1.34 1.35 1.36
 COMPILED := hatch_build.py scheduler/kernels/_compiled.c
 PIP_FLAGS := --disable-pip-version-check --quiet
@@ -159,11 +160,15 @@ cluster: $(VENV)/.dev ## leave a real control plane running, with NODES=5 hollow
 cluster-down: $(VENV)/.dev ## end it
 	$(BIN)/python -m e2e.controlplane down --dir .cluster
 
-kind: $(VENV)/.dev ## install or update Berth in a four-node kind cluster and run the smoke suite (needs Docker)
-	$(BIN)/python -m e2e.kind up
+kind: $(VENV)/.run ## install or update Berth in a four-node kind cluster and run the smoke suite (needs Docker)
+	$(BIN)/python -m e2e.kind up $(KIND_FLAGS)
 
-kind-down: $(VENV)/.dev ## delete the kind cluster
-	$(BIN)/python -m e2e.kind down
+kind-down: $(VENV)/.run ## delete the kind cluster
+	$(BIN)/python -m e2e.kind down $(KIND_FLAGS)
+
+.PHONY: kind-guest
+kind-guest: $(VENV)/.dev ## `make kind` on the last commit, with real Docker and kind in a QEMU guest (needs root and Debian)
+	$(BIN)/python -m e2e.kind.guest
 
 bench: $(VENV)/.dev ## Berth and kube-scheduler side by side on the real API server; the results also in build/bench.json
 	$(BIN)/python -m e2e.perf.bench --stages --json build/bench.json

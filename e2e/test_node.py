@@ -17,7 +17,7 @@ from e2e import image, smoke
 from e2e.chart import ROOT
 from e2e.controlplane import ControlPlane, wait_until
 from e2e.node import __main__ as command_line
-from e2e.node import cache, checks, cluster, host, images
+from e2e.node import cache, checks, cluster, host, images, runner
 from e2e.node.host import NodeError
 from e2e.node.machine import Machine
 from scheduler.api import reservation
@@ -216,9 +216,9 @@ def test_missing_prerequisites_are_listed_with_their_remedy(
 
 
 def test_a_failed_step_is_printed_as_failed(capsys: pytest.CaptureFixture[str]):
-    with command_line.timed("First") as observations:
+    with runner.timed("First") as observations:
         observations.append("seen")
-    with pytest.raises(NodeError), command_line.timed("Second"):
+    with pytest.raises(NodeError), runner.timed("Second"):
         host.require(False, "broken")
     lines = [line.split() for line in capsys.readouterr().out.splitlines()]
     assert [[line[0], *line[3:]] for line in lines] == [["ok", "First:", "seen"], ["FAIL", "Second"]]

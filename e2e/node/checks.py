@@ -19,17 +19,17 @@ if TYPE_CHECKING:
 _OTHER_WAYS_OUT = {"-nic", "-net", "-virtfs", "-fsdev"}
 
 
-def isolated(arguments: Sequence[str], api_port: int, kubelet_port: int) -> None:
-    """QEMU's arguments give the guest one restricted network, with forwards for the API server and kubelet only."""
+def isolated(arguments: Sequence[str], api_port: int | None = None, kubelet_port: int | None = None) -> None:
+    """QEMU's arguments give the guest one restricted network, with forwards for the given ports only."""
     require("-nodefaults" in arguments, "QEMU adds an unrestricted network without -nodefaults")
     require(_OTHER_WAYS_OUT.isdisjoint(arguments), "the guest has another network or a shared directory")
     networks = [value.split(",") for option, value in pairwise(arguments) if option == "-netdev"]
     require([network[0] for network in networks] == ["user"], f"the guest's networks are {networks}")
-    expected = [
-        "restrict=on",
-        f"hostfwd=tcp:127.0.0.1:{kubelet_port}-{ADDRESS}:{kubelet_port}",
-        f"guestfwd=tcp:{API_SERVICE}:443-cmd:socat -lf/dev/null - TCP:127.0.0.1:{api_port}",
-    ]
+    expected = ["restrict=on"]
+    if kubelet_port:
+        expected.append(f"hostfwd=tcp:127.0.0.1:{kubelet_port}-{ADDRESS}:{kubelet_port}")
+    if api_port:
+        expected.append(f"guestfwd=tcp:{API_SERVICE}:443-cmd:socat -lf/dev/null - TCP:127.0.0.1:{api_port}")
     found = [setting for setting in networks[0] if setting.startswith(("restrict", "hostfwd", "guestfwd"))]
     require(found == expected, f"the guest's network has {found} instead of {expected}")
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shutil
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from e2e import tools
 from e2e.node import debian, images
@@ -11,9 +12,14 @@ from e2e.node.cache import cached
 from e2e.node.host import run_contained
 from e2e.node.machine import Machine, booted
 
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
 _FILES = Path(__file__).with_name("guest")
+INIT = _FILES / "init"
+"""The boot script of every guest. It sources /services."""
 _INSTALLED_AT = {
-    "init": "init",
+    "services": "services",
     "containerd.toml": "etc/containerd/config.toml",
     "pods.conflist": "etc/cni/net.d/pods.conflist",
     "kubelet.yaml": "etc/kubernetes/kubelet.yaml",
@@ -52,15 +58,8 @@ def disk() -> Path:
         root, archive = directory / "root", directory / "images.tar"
         run_contained("cp", "--archive", packages, root)
         shutil.copy(kubelet, root / "usr/local/bin")
-        for name, path in _INSTALLED_AT.items():
-            (root / path).parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy(_FILES / name, root / path)
-        for path, text in _IDENTITY.items():
-            (root / path).unlink(missing_ok=True)
-            (root / path).write_text(text)
-        shutil.move(root / "vmlinuz", directory)
-        run_contained("mke2fs", "-q", "-t", "ext4", "-d", root, directory / "disk.img", "8G")
-        shutil.rmtree(root)
+        install(root, _FILES, _INSTALLED_AT)
+        pack(root, directory)
         images.write_archive(stand_ins / "preloaded", archive)
         with booted(Machine(disk=directory, archive=archive, keep_writes=True), directory) as guest:
             guest.import_images()
@@ -68,4 +67,22 @@ def disk() -> Path:
         archive.unlink()
 
     files = [(_FILES / name).read_text() for name in _INSTALLED_AT]
-    return cached("disk", build, packages, stand_ins, kubelet, files)
+    return cached("disk", build, packages, stand_ins, kubelet, files, INIT.read_text())
+
+
+def install(root: Path, source: Path, paths: Mapping[str, str]) -> None:
+    """Copy files of ``source`` into a tree. ``paths`` has the destination of each."""
+    for name, path in paths.items():
+        (root / path).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(source / name, root / path)
+
+
+def pack(root: Path, directory: Path) -> None:
+    """Turn a copy of ``guest_root()`` into ``vmlinuz`` and ``disk.img`` in ``directory``, and delete the copy."""
+    shutil.copy(INIT, root)
+    for path, text in _IDENTITY.items():
+        (root / path).unlink(missing_ok=True)
+        (root / path).write_text(text)
+    shutil.move(root / "vmlinuz", directory)
+    run_contained("mke2fs", "-q", "-t", "ext4", "-d", root, directory / "disk.img", "16G")
+    shutil.rmtree(root)

@@ -57,7 +57,7 @@ def problems() -> list[str]:
     return found
 
 
-def prepare() -> None:
+def prepare(target: str) -> None:
     """Install missing packages if this is root on Debian. Raises NodeError with all that is still missing."""
     if (packages := missing_packages()) and os.geteuid() == 0 and shutil.which("apt-get"):
         report(f"installing {' '.join(packages)}")
@@ -65,7 +65,7 @@ def prepare() -> None:
         for arguments in (["update"], ["install", "--no-install-recommends", *packages]):
             subprocess.run(["apt-get", "-qq", *arguments], env=env, check=False)
     found = problems()
-    require(not found, "\n".join(f"make node needs {problem}" for problem in found))
+    require(not found, "\n".join(f"make {target} needs {problem}" for problem in found))
 
 
 def run_contained(*command: str | Path, env: Mapping[str, str] | None = None) -> None:

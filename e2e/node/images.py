@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import hashlib
-import inspect
 import json
 import os
 import shutil
@@ -12,18 +11,17 @@ import tarfile
 import tempfile
 from pathlib import Path
 
-from e2e import image, smoke
+from e2e import smoke
 from e2e.chart import ROOT
-from e2e.node import debian
+from e2e.node import roots
 from e2e.node.cache import cached
 from e2e.node.host import run_contained
 from e2e.packaged import IMAGE_PYTHON
 
 FULL = f"docker.io/library/python:{IMAGE_PYTHON}"
 SLIM = f"{FULL}-slim"
-_PATH = "--env=PATH=/usr/local/bin:/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"
+_PATH = f"--env={roots.PATH}"
 _CA_BUNDLE = "/etc/ssl/certs/ca-certificates.crt"
-_PAUSE = Path(__file__).with_name("guest") / "pause.c"
 
 
 def stand_ins() -> Path:
@@ -31,26 +29,16 @@ def stand_ins() -> Path:
 
     That layout has the images that belong on the guest's disk: pause and the slim base.
     """
+    trees = roots.stand_ins()
 
     def build(directory: Path) -> None:
-        slim, full, pause = (directory / name for name in ("slim", "full", "pause"))
-        for root in (slim, full):
-            debian.copy_base(root)
-            shutil.rmtree(root / "usr/local")
-            image.copy_python(IMAGE_PYTHON, root, "/usr/local")
-        shutil.copy(_PAUSE, full / "tmp")
-        compiler = f"apt-get update; {debian.INSTALL} gcc libc6-dev"
-        debian.run_inside(full, f"{compiler}; gcc -Os -static -s -o /tmp/pause /tmp/pause.c")
-        pause.mkdir()
-        shutil.move(full / "tmp/pause", pause)
-        _commit(directory, slim, SLIM, _PATH)
-        _commit(directory, full, FULL, _PATH, f"--env=PIP_CERT={_CA_BUNDLE}")
-        _commit(directory, pause, smoke.IMAGE, '--entrypoint=["/pause"]', "--user=65535:65535")
+        _commit(directory, trees / "slim", SLIM, _PATH)
+        _commit(directory, trees / "full", FULL, _PATH, f"--env=PIP_CERT={_CA_BUNDLE}")
+        _commit(directory, trees / "pause", smoke.IMAGE, '--entrypoint=["/pause"]', "--user=65535:65535")
         for name in (SLIM, smoke.IMAGE):
             _export(directory, name, directory / "preloaded")
 
-    inputs = debian.base(), FULL, smoke.IMAGE, _PAUSE.read_text(), inspect.getsource(image)
-    return cached("images", build, *inputs)
+    return cached("images", build, trees, FULL, smoke.IMAGE)
 
 
 def build_berth(name: str, archive: Path) -> int:
@@ -80,13 +68,11 @@ def write_archive(layout: Path, archive: Path, *, without: Path | None = None) -
 
 
 def _commit(directory: Path, root: Path, name: str, *settings: str) -> None:
-    """Turn a root file system into an image, and delete the former."""
-    shutil.rmtree(root / "dev", ignore_errors=True)
+    """Turn a root file system into an image."""
     _buildah(directory, "from", "--name=draft", "scratch")
     _buildah(directory, "add", "draft", root, "/")
     _buildah(directory, "config", *settings, "draft")
     _buildah(directory, "commit", "--rm", "draft", name)
-    shutil.rmtree(root)
 
 
 def _export(directory: Path, name: str, layout: Path) -> None:

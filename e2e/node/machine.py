@@ -37,8 +37,9 @@ _KERNEL_ARGUMENTS = (
 class Machine:
     """The configuration of a guest.
 
-    ``disk`` is a directory with vmlinuz and disk.img, and ``archive`` holds images to import. The ports are on the
-    host's loopback interface; without them the guest has no connection at all.
+    ``disk`` is a directory with vmlinuz and disk.img, and ``archive`` is a file for /dev/vda. The ports are on the
+    host's loopback interface; without them the guest has no connection at all. With ``count_instructions`` a busy
+    guest's clock advances by a nanosecond per instruction, so its timeouts do not depend on the host's speed or load.
     """
 
     disk: Path
@@ -46,6 +47,8 @@ class Machine:
     api_port: int | None = None
     kubelet_port: int | None = None
     keep_writes: bool = False
+    memory_mib: int = 3072
+    count_instructions: bool = False
 
     def arguments(self, agent: Path) -> list[str]:
         """Return QEMU's arguments. ``agent`` is the Unix socket for the guest agent. The console is standard output."""
@@ -61,7 +64,7 @@ class Machine:
             ("-accel", "tcg,tb-size=1024"),
             ("-cpu", "Nehalem"),  # the oldest that NumPy supports
             ("-smp", "1"),  # on a busy host, a second CPU mostly waits for the first
-            ("-m", "3072"),
+            ("-m", str(self.memory_mib)),
             ("-display", "none"),
             ("-serial", "stdio"),
             ("-kernel", str(self.disk / "vmlinuz")),
@@ -75,6 +78,8 @@ class Machine:
             ("-device", "virtio-serial-pci"),
             ("-device", "virtserialport,chardev=agent,name=org.qemu.guest_agent.0"),
         ]
+        if self.count_instructions:
+            options.append(("-icount", "shift=0,sleep=on"))
         return ["-nodefaults", "-no-user-config", "-no-reboot", *(word for option in options for word in option)]
 
 

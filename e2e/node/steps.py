@@ -36,7 +36,7 @@ _SLOW_NODE = (
 def isolation(cluster: Cluster) -> str:
     """Check the guest's isolation"""
     machine = cluster.machine
-    checks.isolated(cluster.guest.qemu.command, machine.api_port or 0, machine.kubelet_port or 0)
+    checks.isolated(cluster.guest.qemu.command, machine.api_port, machine.kubelet_port)
 
     def connects(address: str, port: int) -> bool:
         return "yes" in cluster.guest.run(f"if timeout 20 bash -c ': < /dev/tcp/{address}/{port}'; then echo yes; fi")
