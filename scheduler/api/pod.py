@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from msgspec import field
+from msgspec.structs import force_setattr
 
 from scheduler.api.meta import (
     Int32,
@@ -12,6 +13,7 @@ from scheduler.api.meta import (
     NodeSelector,
     NodeSelectorTerm,
     ObjectMeta,
+    QuantityText,
     ResourceList,
     ResourceRequirements,
 )
@@ -47,6 +49,38 @@ class ContainerResources(ResourceRequirements, frozen=True, kw_only=True):
     claims: tuple[ResourceClaimUse, ...] = ()
 
 
+class SeccompProfile(Model, frozen=True, kw_only=True):
+    """core/v1 SeccompProfile."""
+
+    type: str = ""
+
+
+class CgroupOptions(Model, frozen=True, kw_only=True):
+    """core/v1 CgroupOptions."""
+
+    mount_mode: str | None = None
+
+
+class PodSecurityContext(Model, frozen=True, kw_only=True):
+    """core/v1 PodSecurityContext."""
+
+    seccomp_profile: SeccompProfile | None = None
+
+    def has_oci_profile(self) -> bool:
+        """Return whether the seccomp profile comes from a registry."""
+        return self.seccomp_profile is not None and self.seccomp_profile.type == "OCI"
+
+
+class SecurityContext(PodSecurityContext, frozen=True, kw_only=True):
+    """core/v1 SecurityContext."""
+
+    cgroup_options: CgroupOptions | None = None
+
+    def has_cgroup_mount_mode(self) -> bool:
+        """Return whether the container chooses how its cgroup is mounted."""
+        return self.cgroup_options is not None and self.cgroup_options.mount_mode is not None
+
+
 class Container(Model, frozen=True, kw_only=True):
     """core/v1 Container, of containers and init containers."""
 
@@ -57,6 +91,21 @@ class Container(Model, frozen=True, kw_only=True):
     restart_policy: str | None = None
     restart_policy_rules: tuple[ContainerRestartRule, ...] = ()
     volume_mounts: tuple[VolumeMount, ...] = ()
+    host_cgroup_namespace: bool | None = None
+    security_context: SecurityContext | None = None
+    """None unless it needs a feature of the node, so that the usual ones take no memory."""
+
+    def __post_init__(self) -> None:
+        context = self.security_context
+        if context is not None and not (context.has_oci_profile() or context.has_cgroup_mount_mode()):
+            force_setattr(self, "security_context", None)
+
+
+class EphemeralContainer(Model, frozen=True, kw_only=True):
+    """core/v1 EphemeralContainer. It requests nothing, but can need a feature of the node."""
+
+    volume_mounts: tuple[VolumeMount, ...] = ()
+    security_context: SecurityContext | None = None
 
 
 class Toleration(Model, frozen=True, kw_only=True):
@@ -175,6 +224,14 @@ class PodSpec(Model, frozen=True, kw_only=True):
     scheduling_group: PodSchedulingGroup | None = None
     runtime_class_name: str | None = None
     active_deadline_seconds: Int64 | None = None
+    ephemeral_containers: tuple[EphemeralContainer, ...] = ()
+    pod_network: str | None = None
+    security_context: PodSecurityContext | None = None
+    """None unless it needs a feature of the node. The API server gives every pod one."""
+
+    def __post_init__(self) -> None:
+        if self.security_context is not None and not self.security_context.has_oci_profile():
+            force_setattr(self, "security_context", None)
 
 
 class PodCondition(Model, frozen=True, kw_only=True):
@@ -225,6 +282,36 @@ class PodExtendedResourceClaimStatus(Model, frozen=True, kw_only=True):
     request_mappings: tuple[ContainerExtendedResourceRequest, ...] = ()
 
 
+class ExtraNodeAllocatableResource(Model, frozen=True, kw_only=True):
+    """core/v1 ExtraNodeAllocatableResource: what devices add to a container's requests, or without a name the pod's."""
+
+    container_name: str = ""
+    requests: ResourceList = field(default_factory=dict)
+
+
+class NodeAllocatableMappedResources(Model, frozen=True, kw_only=True):
+    """core/v1 NodeAllocatableMappedResources of Kubernetes 1.37."""
+
+    name: str = ""
+    quantity: QuantityText | None = None
+
+
+class NodeAllocatableOverheadResources(Model, frozen=True, kw_only=True):
+    """core/v1 NodeAllocatableOverheadResources of Kubernetes 1.37."""
+
+    name: str = ""
+    per_pod: QuantityText | None = None
+    per_container: QuantityText | None = None
+
+
+class NodeAllocatableResourceClaimStatus(Model, frozen=True, kw_only=True):
+    """core/v1 NodeAllocatableResourceClaimStatus of Kubernetes 1.37: what a claim's devices take from the node."""
+
+    containers: tuple[str, ...] = ()
+    mapping: tuple[NodeAllocatableMappedResources, ...] = ()
+    overhead: tuple[NodeAllocatableOverheadResources, ...] = ()
+
+
 class PodStatus(Model, frozen=True, kw_only=True):
     """core/v1 PodStatus."""
 
@@ -240,6 +327,8 @@ class PodStatus(Model, frozen=True, kw_only=True):
     extended_resource_claim_status: PodExtendedResourceClaimStatus | None = None
     allocated_resources: ResourceList | None = None
     resources: ActiveResources | None = None
+    extra_node_allocatable_resources: tuple[ExtraNodeAllocatableResource, ...] = ()
+    node_allocatable_resource_claim_statuses: tuple[NodeAllocatableResourceClaimStatus, ...] = ()
 
 
 class Pod(Model, frozen=True, kw_only=True):

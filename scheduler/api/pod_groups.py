@@ -48,6 +48,7 @@ class PodGroupSpec(Model, frozen=True, kw_only=True):
     disruption_mode: DisruptionMode | None = None
     priority: Int32 | None = None
     priority_class_name: str = ""
+    preemption_policy: str | None = None
 
 
 class Condition(Model, frozen=True, kw_only=True):

@@ -14,6 +14,8 @@ CPU: Final = "cpu"
 MEMORY: Final = "memory"
 EPHEMERAL_STORAGE: Final = "ephemeral-storage"
 PODS: Final = "pods"
+PIDS: Final = "pids"
+SWAP: Final = "swap"
 
 _HUGE_PAGES: Final = "hugepages-"
 _ATTACHABLE_VOLUMES: Final = "attachable-volumes-"

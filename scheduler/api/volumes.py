@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from msgspec import field
+from msgspec.structs import force_setattr
 
 from scheduler.api.meta import LabelSelector, Model, ObjectMeta, ResourceRequirements
 
@@ -147,6 +148,24 @@ class HostPathVolumeSource(Model, frozen=True, kw_only=True):
     """core/v1 HostPathVolumeSource. Only its presence is read."""
 
 
+class PodCertificateProjection(Model, frozen=True, kw_only=True):
+    """core/v1 PodCertificateProjection."""
+
+    key_type: str = ""
+
+
+class VolumeProjection(Model, frozen=True, kw_only=True):
+    """core/v1 VolumeProjection."""
+
+    pod_certificate: PodCertificateProjection | None = None
+
+
+class ProjectedVolumeSource(Model, frozen=True, kw_only=True):
+    """core/v1 ProjectedVolumeSource."""
+
+    sources: tuple[VolumeProjection, ...] = ()
+
+
 class Volume(Model, frozen=True, kw_only=True):
     """core/v1 Volume. Only plans read `empty_dir` and `host_path`. Sources that nothing reads are left out."""
 
@@ -166,3 +185,12 @@ class Volume(Model, frozen=True, kw_only=True):
     image: ImageVolumeSource | None = None
     empty_dir: EmptyDirVolumeSource | None = None
     host_path: HostPathVolumeSource | None = None
+    projected: ProjectedVolumeSource | None = None
+    """None unless it has a pod certificate, because nearly every pod has a projected token under a random name."""
+
+    def __post_init__(self) -> None:
+        if self.projected is not None:
+            for source in self.projected.sources:
+                if source.pod_certificate is not None:
+                    return
+            force_setattr(self, "projected", None)

@@ -73,7 +73,7 @@ def assemble(
     `journal` records its attempts. With `histories`, the queue records each pod's transitions. `volcano` adds a
     Volcano profile for the pods whose scheduler name is `volcano_name`; `volcano_clock` times its retries.
     """
-    state = ClusterState()
+    state = ClusterState(gates.release)
 
     def activate(keys: list[str]) -> None:
         names = (key.partition("/") for key in keys)

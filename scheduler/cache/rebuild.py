@@ -23,7 +23,7 @@ def rebuild(state: ClusterState) -> ClusterState:
 
     State that depends on history is copied: node and pod order, assumed pods and objects, nominations, and image sizes.
     """
-    clone = ClusterState()
+    clone = ClusterState(state.release)
     clone.objects.errors.update(state.objects.errors)
     clone.shapes.per_pod = state.shapes.per_pod
     for name, labels in state.namespaces.items():

@@ -12,21 +12,21 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 from msgspec.structs import replace
 
-from scheduler.api.conditions import POD_RESIZE_PENDING, is_resize_infeasible
 from scheduler.api.objects import PodStatus, Volume
 from scheduler.api.owners import controller_of
 from scheduler.api.pinning import pin_of, pinned_to, without_pin
-from scheduler.api.requests import existing_requests
+from scheduler.api.requests import existing_requests, usage_status
 from scheduler.api.resource_names import CPU
 from scheduler.cache.ports import ANY_ADDRESS, HostPort
 from scheduler.cache.selector_index import Found
 from scheduler.cache.terms import PodTerms, compile_terms
 from scheduler.cache.volume_needs import VolumeNeeds, volume_needs
+from scheduler.version import BASE_RELEASE, Release
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from scheduler.api.objects import Affinity, ContainerStatus, Pod
+    from scheduler.api.objects import Affinity, Pod
 
 _encode = msgspec.msgpack.Encoder().encode
 
@@ -83,13 +83,13 @@ class PodBody:
 
     __slots__ = ("__weakref__", "error", "memo", "pod", "terms", "usage", "usages", "volumes")
 
-    def __init__(self, pod: Pod) -> None:
+    def __init__(self, pod: Pod, release: Release = BASE_RELEASE) -> None:
         self.pod = pod = _anonymous(pod)
         self.memo: dict[str, Any] = {}
         self.terms: PodTerms
         self.error: str
         self.terms, self.error = compile_terms(pod.spec.affinity, pod.metadata.namespace)
-        self.usage = usage_of(pod)
+        self.usage = usage_of(pod, release)
         self.volumes: VolumeNeeds | None = volume_needs(pod)
         self.usages: dict[bytes, Usage] = {}
 
@@ -230,41 +230,13 @@ def _anonymous(pod: Pod) -> Pod:
         pod,
         metadata=replace(pod.metadata, name="", uid="", resource_version="", labels={}, annotations={}),
         spec=replace(pod.spec, node_name="", scheduling_group=None),
-        status=(_resize_of(pod) if not pod.spec.node_name else None) or PodStatus(),
+        status=(usage_status(pod) if not pod.spec.node_name else None) or PodStatus(),
     )
 
 
-def _resize_of(pod: Pod) -> PodStatus | None:
-    """Return the in-place resize fields of a pod's status, or None if there are none."""
-    status = pod.status
-    containers: tuple[ContainerStatus, ...] = ()
-    init_containers: tuple[ContainerStatus, ...] = ()
-    if status.container_statuses or status.init_container_statuses:  # empty until the pod starts
-        containers = tuple(s for s in status.container_statuses if _reports_resize(s))
-        init_containers = tuple(s for s in status.init_container_statuses if _reports_resize(s))
-    infeasible = bool(status.conditions) and is_resize_infeasible(pod)
-    if (
-        not (containers or init_containers or infeasible)
-        and status.resources is None
-        and status.allocated_resources is None
-    ):
-        return None
-    return PodStatus(
-        conditions=tuple(c for c in status.conditions if infeasible and c.type == POD_RESIZE_PENDING)[:1],
-        container_statuses=containers,
-        init_container_statuses=init_containers,
-        allocated_resources=status.allocated_resources,
-        resources=status.resources,
-    )
-
-
-def _reports_resize(status: ContainerStatus) -> bool:
-    return status.allocated_resources is not None or status.resources is not None
-
-
-def usage_of(pod: Pod) -> Usage:
-    """Return a pod's usage, including in-place resizes."""
-    taken = existing_requests(pod)
+def usage_of(pod: Pod, release: Release = BASE_RELEASE) -> Usage:
+    """Return a pod's usage, including in-place resizes and what its devices take from the node."""
+    taken = existing_requests(pod, release)
     return Usage(taken.requests, taken.nonzero_cpu, taken.nonzero_memory, host_ports(pod), taken.thousandths)
 
 
@@ -314,16 +286,20 @@ def fingerprint(pod: Pod, affinity: Affinity | None) -> bytes:
             spec.resource_claims,
             spec.host_network,
             spec.host_users,
+            spec.pod_network,
+            spec.security_context,
+            spec.ephemeral_containers,
         )
     )
-    resize = None if spec.node_name else _resize_of(pod)
+    resize = None if spec.node_name else usage_status(pod)
     return body if resize is None else body + _encode(resize)
 
 
 class ShapeTable:
     """Interns shapes, bodies and label classes by weak reference."""
 
-    def __init__(self) -> None:
+    def __init__(self, release: Release = BASE_RELEASE) -> None:
+        self._release = release
         self.per_pod = False
         """Whether each pod gets a `SinglePodShape`. Set it before the first pod is read."""
         self._shapes: weakref.WeakValueDictionary[bytes, PodShape] = weakref.WeakValueDictionary()
@@ -350,7 +326,8 @@ class ShapeTable:
         if shape is None:
             body = self._bodies.get(rest)
             if body is None:
-                body = self._bodies[rest] = PodBody(replace(pod, spec=replace(pod.spec, affinity=affinity)))
+                unpinned = replace(pod, spec=replace(pod.spec, affinity=affinity))
+                body = self._bodies[rest] = PodBody(unpinned, self._release)
             shape = self._shapes[key] = PodShape(key, body, self.label_class(pod.metadata.namespace, labels))
         if not self.per_pod:
             return shape
@@ -367,17 +344,17 @@ class ShapeTable:
         return found
 
     def usage(self, shape: PodShape, pod: Pod) -> Usage:
-        """Return a pod's usage: that of its shape, unless its status reports an in-place resize."""
+        """Return a pod's usage: that of its shape, unless its status reports a resize or what devices take."""
         if not pod.spec.node_name:
             return shape.usage  # a pending pod's shape includes its resize status
-        resize = _resize_of(pod)
+        resize = usage_status(pod)
         if resize is None:
             return shape.usage
         key = _encode(resize)
         usages = shape.body.usages
         usage = usages.get(key)
         if usage is None:
-            usage = usage_of(pod)
+            usage = usage_of(pod, self._release)
             if usage == shape.usage:
                 usage = shape.usage
             if len(usages) >= _MAX_USAGES:

@@ -17,6 +17,7 @@ from scheduler.cache.pods import NO_ROW, PodInfo, PodTable, pod_info
 from scheduler.cache.shapes import ShapeTable
 from scheduler.cache.volumes import VolumeUse
 from scheduler.cache.what_if import ColumnTrial, NodeTrial, WhatIf
+from scheduler.version import BASE_RELEASE, Release
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence
@@ -39,11 +40,13 @@ class ClusterState:
     columns, counters and change logs consistent.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, release: Release = BASE_RELEASE) -> None:
+        self.release = release
+        """The Kubernetes release whose kube-scheduler the decisions follow."""
         self.nodes = NodeTable()
         self.pods = PodTable()
         self.pending = PendingPods()
-        self.shapes = ShapeTable()
+        self.shapes = ShapeTable(release)
         self.counters = Counters(self.nodes)
         self.nominations = Nominations()
         self.objects = ObjectStore()

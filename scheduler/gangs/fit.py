@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from scheduler.api.requests import scored_requests
+from scheduler.api.requests import fit_scored_requests
 from scheduler.cache.nodes import NodeView
 from scheduler.framework.group_points import PlacementScorePlugin
 from scheduler.plugins.noderesources.fit import Fit
@@ -39,7 +39,7 @@ class PlacementFit(Fit, PlacementScorePlugin):
         table, mask = self._table, proposal.placement.nodes
         requests: Counter[str] = Counter()
         for cycle, _ in proposal.assignments:
-            requests.update(scored_requests(cycle.shape.pod, nonzero=True, pod_level=False))
+            requests.update(fit_scored_requests(cycle.shape.pod, cycle.state.release))
         scored = ScoredResources(table, self._resources, requests, nonzero=True)
         nodes = NodeView(table, np.flatnonzero(table.live[: table.size] if mask is None else mask))
         allocatable = scored.allocatable(nodes)

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 
+from scheduler.api.resource_names import PIDS
 from scheduler.cache.changes import Change
 from scheduler.framework import names
 from scheduler.framework.events import ActionType, EventHint, EventResource, QueueingHint
@@ -17,6 +18,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Hashable, Sequence
 
     from scheduler.api.objects import Node, PodSpec
+    from scheduler.api.pod import Container, EphemeralContainer
     from scheduler.cache.nodes import NodeView
     from scheduler.cache.pods import PodInfo
     from scheduler.cache.shapes import PodShape
@@ -29,6 +31,7 @@ REASON: Final = "node(s) didn't match Pod's required features"
 
 _UNMATCHED: Final = 1
 _NOT_PREPARED: Final = 2
+_MLDSA_KEYS: Final = ("MLDSA44", "MLDSA65", "MLDSA87")
 
 
 def _restarts_all_containers(spec: PodSpec) -> bool:
@@ -41,13 +44,49 @@ def _has_user_namespace_on_host_network(spec: PodSpec) -> bool:
 
 
 def _has_bind_mount_options(spec: PodSpec) -> bool:
-    containers = (*spec.containers, *spec.init_containers)
-    return any(mount.bind_mount_options for c in containers for mount in c.volume_mounts)
+    return any(mount.bind_mount_options for c in _all_containers(spec) for mount in c.volume_mounts)
 
 
-#: The features that a pod can need when it is scheduled (component-helpers, nodedeclaredfeatures/features).
+def _chooses_cgroup_namespace(spec: PodSpec) -> bool:
+    return any(c.host_cgroup_namespace is not None for c in (*spec.containers, *spec.init_containers))
+
+
+def _has_cgroup_options(spec: PodSpec) -> bool:
+    return any(c.security_context and c.security_context.has_cgroup_mount_mode() for c in _all_containers(spec))
+
+
+def _has_oci_seccomp_profile(spec: PodSpec) -> bool:
+    contexts = (spec.security_context, *(c.security_context for c in _all_containers(spec)))
+    return any(context and context.has_oci_profile() for context in contexts)
+
+
+def _is_isolated(spec: PodSpec) -> bool:
+    return spec.pod_network == "Isolated"
+
+
+def _limits_pids(spec: PodSpec) -> bool:
+    return spec.resources is not None and PIDS in spec.resources.limits
+
+
+def _has_mldsa_certificate(spec: PodSpec) -> bool:
+    sources = (source for volume in spec.volumes if volume.projected for source in volume.projected.sources)
+    return any(source.pod_certificate and source.pod_certificate.key_type in _MLDSA_KEYS for source in sources)
+
+
+def _all_containers(spec: PodSpec) -> tuple[Container | EphemeralContainer, ...]:
+    return (*spec.containers, *spec.init_containers, *spec.ephemeral_containers)
+
+
+#: The features that a pod can need when it is scheduled (component-helpers, nodedeclaredfeatures/features). They
+#: hold on every release, because an API server does not store the fields of a later one.
 _NEEDS: Final[dict[str, Callable[[PodSpec], bool]]] = {
+    "CgroupNamespacesSupport": _chooses_cgroup_namespace,
+    "CgroupOptions": _has_cgroup_options,
+    "NetworkIsolatedPods": _is_isolated,
+    "PerPodPIDLimit": _limits_pids,
+    "PodCertificateMLDSA": _has_mldsa_certificate,
     "RestartAllContainersOnContainerExits": _restarts_all_containers,
+    "SecurityProfileOCI": _has_oci_seccomp_profile,
     "UserNamespacesHostNetworkSupport": _has_user_namespace_on_host_network,
     "VolumeBindMountOptions": _has_bind_mount_options,
 }

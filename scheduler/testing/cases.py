@@ -129,7 +129,7 @@ class CaseRunner:
         return run_case(case["conf"], filter(None, objects), self._registry, self._gates, self._metrics)
 
     def _read(self, case: Mapping[str, Any]) -> _Read:
-        state = ClusterState()
+        state = ClusterState(self._gates.release)
         config = self._config(case.get("config"))
         writers = _writers(state, case.get("binding"))
         handle = Handle(

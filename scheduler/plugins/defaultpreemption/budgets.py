@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 
 from scheduler.api.selectors import Selector, SelectorError, compile_label_selector
+from scheduler.version import BASE_RELEASE, Release
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -29,10 +30,15 @@ class Budget(msgspec.Struct, frozen=True):
 
 
 class Budgets:
-    """A snapshot of all PodDisruptionBudgets."""
+    """A snapshot of all PodDisruptionBudgets.
 
-    def __init__(self, budgets: Iterable[PodDisruptionBudget]) -> None:
-        self._budgets = [budget for budget in map(_compiled, budgets) if budget is not None]
+    Before release 1.38, an empty selector matches no pod, and a pod without labels matches no selector.
+    """
+
+    def __init__(self, budgets: Iterable[PodDisruptionBudget], release: Release = BASE_RELEASE) -> None:
+        self._matches_empty = release >= (1, 38)
+        compiled = filter(None, map(_compiled, budgets))
+        self._budgets = [budget for budget in compiled if self._matches_empty or not budget.selector.empty]
         self._matching: dict[LabelClass, tuple[int, ...]] = {}
 
     def __bool__(self) -> bool:
@@ -63,7 +69,7 @@ class Budgets:
             found = self._matching[label_class] = tuple(
                 index
                 for index, budget in enumerate(self._budgets)
-                if label_class.labels
+                if (label_class.labels or self._matches_empty)
                 and budget.namespace == label_class.namespace
                 and budget.selector.matches(label_class.labels)
             )
@@ -73,8 +79,9 @@ class Budgets:
 class BudgetSource:
     """The budgets of the cluster, compiled again when any of them has changed."""
 
-    def __init__(self, objects: ObjectStore) -> None:
+    def __init__(self, objects: ObjectStore, release: Release = BASE_RELEASE) -> None:
         self._objects = objects
+        self._release = release
         self._version = -1
         self._budgets = Budgets(())
 
@@ -82,18 +89,18 @@ class BudgetSource:
         """Return the current budgets."""
         version = self._objects.version(KIND)
         if version != self._version:
-            self._budgets = Budgets(self._objects.all(KIND))
+            self._budgets = Budgets(self._objects.all(KIND), self._release)
             self._version = version
         return self._budgets
 
 
 def _compiled(budget: PodDisruptionBudget) -> Budget | None:
-    """Compile a budget. Return None if its selector is missing, empty or invalid, and so matches no pod."""
+    """Compile a budget. Return None if its selector is missing or invalid, and so matches no pod."""
     try:
         selector = compile_label_selector(budget.spec.selector)
     except SelectorError:
         return None
-    if selector.empty or selector.nothing:
+    if selector.nothing:
         return None
     status = budget.status
     return Budget(budget.metadata.namespace, selector, status.disruptions_allowed, frozenset(status.disrupted_pods))

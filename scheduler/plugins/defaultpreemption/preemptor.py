@@ -47,7 +47,7 @@ class Preemptor(PostFilterPlugin):
     def __init__(self, handle: Handle, executor: Executor, backoff: PreemptionBackoff) -> None:
         self._metrics = handle.metrics
         self._random = handle.random
-        self._budgets = BudgetSource(handle.state.objects)
+        self._budgets = BudgetSource(handle.state.objects, handle.state.release)
         self._executor = executor
         self._backoff = backoff
 

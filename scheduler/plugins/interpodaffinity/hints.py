@@ -1,32 +1,52 @@
 """Queueing hints for InterPodAffinity (interpodaffinity/plugin.go, EventsToRegister).
 
-Namespace selectors are not resolved here: as in kube-scheduler, they look at an empty set of labels.
+As in kube-scheduler, namespace selectors look at an empty set of labels before release 1.38.
 """
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from scheduler.framework.events import ActionType, EventHint, EventResource, QueueingHint
-from scheduler.plugins.interpodaffinity.terms import all_match, any_matches
+from scheduler.plugins.interpodaffinity.terms import NO_NAMESPACE, all_match, any_matches
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
+
     from scheduler.api.objects import Node
     from scheduler.cache.pods import PodInfo
+    from scheduler.cache.state import ClusterState
+    from scheduler.cache.terms import PodTerm
+
+    Namespaces = Mapping[str, Mapping[str, str]]
 
 
-def after_assigned_pod(pod: PodInfo, old: PodInfo | None, new: PodInfo | None) -> QueueingHint:
-    """Requeue if an addition, deletion or label change satisfies affinity or ends an anti-affinity conflict."""
+class _UnknownNamespaceError(Exception):
+    """A term needs the labels of a namespace that the watch has not delivered yet."""
+
+
+def after_assigned_pod(
+    pod: PodInfo, old: PodInfo | None, new: PodInfo | None, namespaces: Namespaces | None = None
+) -> QueueingHint:
+    """Requeue if an addition, deletion or label change satisfies affinity or ends an anti-affinity conflict.
+
+    `namespaces` has the labels for namespace selectors, by name.
+    """
     if any(other is not None and not (other.node_name or other.nominated_node_name) for other in (old, new)):
         return QueueingHint.SKIP
     if pod.shape.error:
         return QueueingHint.QUEUE
-    if new is None:
-        assert old is not None
-        return _hint(_unwanted(pod, old) or _unwanted(old, pod))
-    if old is None:
-        return _hint(_wanted(pod, new))
-    return _hint((not _wanted(pod, old) and _wanted(pod, new)) or (_unwanted(pod, old) and not _unwanted(pod, new)))
+    wanted, unwanted = partial(_wanted, namespaces), partial(_unwanted, namespaces)
+    try:
+        if new is None:
+            assert old is not None
+            return _hint(unwanted(pod, old) or unwanted(old, pod))
+        if old is None:
+            return _hint(wanted(pod, new))
+        return _hint((not wanted(pod, old) and wanted(pod, new)) or (unwanted(pod, old) and not unwanted(pod, new)))
+    except _UnknownNamespaceError:
+        return QueueingHint.QUEUE
 
 
 def after_node(pod: PodInfo, old: Node | None, new: Node) -> QueueingHint:
@@ -57,13 +77,39 @@ EVENTS: Final = (
 )
 
 
+def events(state: ClusterState) -> Sequence[EventHint]:
+    """Return the events and their hints for the state's release."""
+    if state.release < (1, 38):
+        return EVENTS
+    assigned, *others = EVENTS
+    hint = partial(after_assigned_pod, namespaces=state.namespaces)
+    return [EventHint(assigned.resource, assigned.actions, hint), *others]
+
+
 def _hint(queue: bool) -> QueueingHint:
     return QueueingHint.QUEUE if queue else QueueingHint.SKIP
 
 
-def _wanted(pod: PodInfo, other: PodInfo) -> bool:
-    return all_match(pod.shape.terms.required, other.namespace, other.shape.labels)
+def _wanted(namespaces: Namespaces | None, pod: PodInfo, other: PodInfo) -> bool:
+    terms = pod.shape.terms.required
+    return all_match(terms, other.namespace, other.shape.labels, _namespace_labels(namespaces, terms, other))
 
 
-def _unwanted(pod: PodInfo, other: PodInfo) -> bool:
-    return any_matches(pod.shape.terms.required_anti, other.namespace, other.shape.labels)
+def _unwanted(namespaces: Namespaces | None, pod: PodInfo, other: PodInfo) -> bool:
+    terms = pod.shape.terms.required_anti
+    return any_matches(terms, other.namespace, other.shape.labels, _namespace_labels(namespaces, terms, other))
+
+
+def _namespace_labels(namespaces: Namespaces | None, terms: Sequence[PodTerm], pod: PodInfo) -> Mapping[str, str]:
+    """Return the labels of the pod's namespace. Raises _UnknownNamespaceError if they are unknown and matter."""
+    labels = NO_NAMESPACE if namespaces is None else namespaces.get(pod.namespace)
+    if labels is None and any(_needs_namespace_labels(term, pod) for term in terms):
+        raise _UnknownNamespaceError
+    return labels or NO_NAMESPACE
+
+
+def _needs_namespace_labels(term: PodTerm, pod: PodInfo) -> bool:
+    selector = term.namespace_selector
+    if selector is None or selector.empty or selector.nothing or pod.namespace in term.namespaces:
+        return False
+    return term.selector.matches(pod.shape.labels)

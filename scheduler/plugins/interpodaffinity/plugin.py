@@ -163,7 +163,7 @@ class InterPodAffinity(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugi
 
     def events_to_register(self) -> Sequence[EventHint]:
         """Register for changes to assigned pods, the pod's own labels, and nodes."""
-        return hints.EVENTS
+        return hints.events(self._state)
 
 
 def make(args: Any, handle: Handle) -> InterPodAffinity:

@@ -89,19 +89,29 @@ def resolve(term: PodTerm, namespaces: Mapping[str, Mapping[str, str]]) -> PodTe
     return PodTerm(term.namespaces | selected, None, term.selector, term.topology_key)
 
 
-def all_match(terms: Iterable[PodTerm], namespace: str, labels: Mapping[str, str]) -> bool:
+def all_match(
+    terms: Iterable[PodTerm],
+    namespace: str,
+    labels: Mapping[str, str],
+    namespace_labels: Mapping[str, str] = NO_NAMESPACE,
+) -> bool:
     """Return whether there are terms and all match (podMatchesAllAffinityTerms)."""
     found = False
     for term in terms:
-        if not term.matches(namespace, NO_NAMESPACE, labels):
+        if not term.matches(namespace, namespace_labels, labels):
             return False
         found = True
     return found
 
 
-def any_matches(terms: Iterable[PodTerm], namespace: str, labels: Mapping[str, str]) -> bool:
+def any_matches(
+    terms: Iterable[PodTerm],
+    namespace: str,
+    labels: Mapping[str, str],
+    namespace_labels: Mapping[str, str] = NO_NAMESPACE,
+) -> bool:
     """Return whether any of the terms matches (podMatchesAnyAffinityTerms)."""
-    return any(term.matches(namespace, NO_NAMESPACE, labels) for term in terms)
+    return any(term.matches(namespace, namespace_labels, labels) for term in terms)
 
 
 def add_up(tallies: Iterable[tuple[DomainTally, int]], size: int) -> dict[LabelColumn, Int64s]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING, Final
 
-from scheduler.api.requests import scored_requests
+from scheduler.api.requests import fit_scored_requests
 from scheduler.api.resource_names import CPU, MEMORY
 from scheduler.framework.explain.interface import (
     FilterExplainer,
@@ -106,7 +106,7 @@ class BalancedAllocationExplainer(ScoreExplainer):
 def _shares(pair: ScorePair, row: int) -> dict[str, int]:
     """By resource, how much of a node would be requested with the pod on it, in percent."""
     table = pair.state.nodes
-    wanted = scored_requests(pair.pod.shape.pod, nonzero=True, pod_level=False)
+    wanted = fit_scored_requests(pair.pod.shape.pod, pair.state.release)
     there = pair.state.pods.get(pair.pod.uid)
     counted = there is not None and there.row == row
     shares = {}

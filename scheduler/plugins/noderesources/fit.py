@@ -9,7 +9,7 @@ import numpy as np
 import numpy.typing as npt
 
 from scheduler.api.kinds import built_in
-from scheduler.api.requests import scored_requests
+from scheduler.api.requests import fit_scored_requests
 from scheduler.api.resource_names import CPU, EPHEMERAL_STORAGE, MEMORY, is_extended
 from scheduler.cache.changes import Change
 from scheduler.framework import names
@@ -339,7 +339,7 @@ class Fit(PreFilterPlugin, FilterPlugin, PreScorePlugin, ScorePlugin, EnqueueExt
         memo = cycle.shape.common
         scored: ScoredResources | None = memo.get(self._score_memo)
         if scored is None:
-            requests = scored_requests(cycle.shape.pod, nonzero=True, pod_level=False)
+            requests = fit_scored_requests(cycle.shape.pod, cycle.state.release)
             scored = memo[self._score_memo] = ScoredResources(
                 cycle.state.nodes, self._resources, requests, nonzero=True, formula=COMPILED.get(self._strategy)
             )

@@ -45,6 +45,8 @@ class CountedConstraint(NamedTuple):
     inclusion: Inclusion
     self_match: bool
     namespace: str
+    counts_nothing: bool = False
+    """Whether `counter` ignores the pods that the selector matches."""
 
     def sums(self, size: int) -> Int64s:
         """Return the matching pods on included nodes, as read-only int64 counts by domain id."""
@@ -54,13 +56,13 @@ class CountedConstraint(NamedTuple):
     def uncounted(self, trial: WhatIf, table: NodeTable, size: int) -> Int64s:
         """Return the correction to `sums` for a dry run's added and removed pods, as int64[size] by domain id.
 
-        kube-scheduler normally counts neither terminating pods nor any pod for an empty selector. It does count both
-        when it simulates evictions and nominations (updateWithPod in filtering.go), and Berth matches that.
+        kube-scheduler normally counts neither terminating pods nor, before 1.38, any pod for an empty selector. It does
+        count both when it simulates evictions and nominations (updateWithPod in filtering.go), and Berth matches that.
         """
         changes = np.zeros(size, np.int64)
         mask, selector = self.inclusion.mask, self.constraint.selector
         for sign, pod in trial.steps:
-            if not (pod.terminating or selector.empty) or pod.namespace != self.namespace:
+            if not (pod.terminating or self.counts_nothing) or pod.namespace != self.namespace:
                 continue
             row = table.rows[pod.node_name]
             if (mask is None or mask[row]) and selector.matches(pod.shape.labels):
@@ -151,6 +153,7 @@ class SpreadCounts:
                     inclusion,
                     self_match=constraint.selector.matches(shape.labels),
                     namespace=shape.namespace,
+                    counts_nothing=_counts_nothing(state, constraint.selector),
                 )
             )
 
@@ -165,13 +168,15 @@ class SpreadCounts:
 
 
 def matching_pods(state: ClusterState, namespace: str, selector: Selector) -> MatchCounter:
-    """Return the counter of pods of a namespace that a constraint's selector picks, without terminating ones.
-
-    An empty selector counts no pods at all (countPodsMatchSelector).
-    """
-    counted = NOTHING if selector.empty else selector
+    """Return the counter of pods of a namespace that a constraint's selector picks, without terminating ones."""
+    counted = NOTHING if _counts_nothing(state, selector) else selector
 
     def matches(label_class: LabelClass) -> bool:
         return label_class.namespace == namespace and counted.matches(label_class.labels)
 
     return state.counters.match(("spread", namespace, counted), matches, terminating=False, label=counted.label)
+
+
+def _counts_nothing(state: ClusterState, selector: Selector) -> bool:
+    """Before 1.38, an empty selector counts no pods at all (countPodsMatchSelector)."""
+    return selector.empty and state.release < (1, 38)

@@ -34,6 +34,8 @@ WORDS: Final = KINDS.union(
     _words("MemoryPressure DiskPressure PIDPressure NetworkUnavailable"),
     # Nodes.
     _words("RestartAllContainersOnContainerExits UserNamespacesHostNetworkSupport VolumeBindMountOptions"),
+    _words("CgroupNamespacesSupport CgroupOptions NetworkIsolatedPods PerPodPIDLimit PodCertificateMLDSA"),
+    _words("SecurityProfileOCI OCI ReadOnly ReadWrite Default Isolated MLDSA44 MLDSA65 MLDSA87"),
     _words("linux windows amd64 arm arm64 ppc64le s390x riscv64"),
     # Storage.
     _words("ReadWriteOnce ReadOnlyMany ReadWriteMany ReadWriteOncePod Filesystem Block Immediate WaitForFirstConsumer"),
@@ -58,7 +60,7 @@ PRIORITY_CLASSES: Final = _words("system-cluster-critical system-node-critical")
 
 RESOURCE_NAMES: Final = _words(
     "cpu memory ephemeral-storage storage pods nvidia.com/gpu amd.com/gpu google.com/tpu persistentvolumeclaims "
-    "replicationcontrollers services"
+    "replicationcontrollers services pids swap"
 ).union(
     _under("count", "pods persistentvolumeclaims replicationcontrollers services jobs.batch cronjobs.batch"),
     _under("count", "deployments.apps replicasets.apps statefulsets.apps daemonsets.apps"),

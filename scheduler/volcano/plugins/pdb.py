@@ -29,7 +29,7 @@ class Pdb(Preemptable, Reclaimable):
         if namespace not in self._budgets:
             # One snapshot each: Volcano charges a pod to every budget, while kube-scheduler stops at an exhausted one.
             stored = self.session.state.objects.in_namespace(KIND, namespace)
-            self._budgets[namespace] = [Budgets([budget]) for budget in stored]
+            self._budgets[namespace] = [Budgets([budget], self.session.state.release) for budget in stored]
         return self._budgets[namespace]
 
     def preemptable(self, preemptor: Task, candidates: Sequence[Task]) -> list[Task]:  # noqa: ARG002
