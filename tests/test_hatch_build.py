@@ -1,4 +1,4 @@
-"""cel-expr-python is required exactly where it has a wheel."""
+"""Dependencies follow the wheels that each platform has."""
 
 import re
 from pathlib import Path
@@ -6,7 +6,9 @@ from pathlib import Path
 import pytest
 from hatchling.metadata.core import ProjectMetadata
 from hatchling.plugin.manager import PluginManager
+from packaging.requirements import Requirement
 from packaging.tags import Tag
+from packaging.version import Version
 
 from hatch_build import has_cel_wheel, installable
 
@@ -51,3 +53,22 @@ def test_a_lock_file_loses_only_that_entry(name):
     entries = re.split(r"(?m)^(?=\S)", lock)
     kept = [entry for entry in entries if not entry.startswith("cel-expr-python==")]
     assert (installable(lock, [MUSL]), len(entries) - len(kept)) == ("".join(kept), 1)
+
+
+@pytest.mark.parametrize("source", ["pyproject.toml", "requirements.lock", "requirements-dev.lock"])
+@pytest.mark.parametrize(
+    ("system", "machine", "limited"),
+    [("darwin", "x86_64", True), ("darwin", "arm64", False), ("linux", "x86_64", False)],
+)
+def test_only_intel_macs_stay_on_the_last_cryptography_with_a_wheel_for_them(source, system, machine, limited):
+    if source == "pyproject.toml":
+        lines = ProjectMetadata(str(ROOT), PluginManager()).core.dependencies
+    else:
+        lines = (ROOT / source).read_text().splitlines()
+    environment = {"sys_platform": system, "platform_machine": machine}
+    entries = [Requirement(line.rstrip(" \\")) for line in lines if line.startswith("cryptography")]
+    applying = [entry for entry in entries if entry.marker is None or entry.marker.evaluate(environment)]
+    assert applying
+    versions = ("48.0.1", *re.findall(r"(?m)^cryptography==(\S+)", (ROOT / "requirements.lock").read_text()))
+    allowed = [Version(version) for version in versions if all(version in entry.specifier for entry in applying)]
+    assert (max(allowed).major < 49) is limited
