@@ -8,7 +8,9 @@ Release = tuple[int, ...]
 
 BASE_RELEASE: Release = (1, 37)
 """The release of `KUBERNETES_VERSION`. Its rules also apply to older clusters, and to files that name no release."""
-RELEASES: tuple[Release, ...] = (BASE_RELEASE, (1, 38))
+SCHEDULER_VERSIONS: dict[Release, str] = {BASE_RELEASE: KUBERNETES_VERSION, (1, 38): "v1.38.0-rc.0"}
+"""The kube-scheduler that Berth is compared with in each release."""
+RELEASES: tuple[Release, ...] = tuple(SCHEDULER_VERSIONS)
 """The releases that Berth can emulate, oldest first. It knows no API field that is newer than the last."""
 
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
+
 from scheduler.api.type_names import KUBERNETES_GANGS
 from scheduler.app.plugin_status import PluginStatus
 from scheduler.framework.backlog import Backlog
@@ -62,6 +64,12 @@ class Operators:
 
             self._volcano = volcano.VolcanoService(settings.volcano, scheduler, informers, transport)
         self._plugin_status = PluginStatus(scheduler, informers, transport)
+
+    @property
+    def active_settings(self) -> Settings:
+        """The settings, with the last valid content of the files that are reloaded."""
+        volcano = None if self._volcano is None else self._volcano.settings
+        return replace(self._settings, document=self.configuration.document, volcano=volcano)
 
     def follow_files(self, supervisor: Supervisor) -> None:
         """Reload the configuration files whenever they change. A standby does so too."""

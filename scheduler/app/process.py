@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import asyncio
+import gc
 import logging
 import signal
 from typing import TYPE_CHECKING, Any, Final
 
-from scheduler.app.periodic import relax_collection
+from scheduler.app.periodic import collect_and_freeze_heap, relax_collection
 from scheduler.app.service import SchedulerService
 from scheduler.app.watchdog import exit_now
+from scheduler.assembly.skew import VersionMonitor
 from scheduler.kernels.compiled import compiled
-from scheduler.version import KUBERNETES_VERSION, __version__
+from scheduler.version import SCHEDULER_VERSIONS, __version__
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -45,11 +47,13 @@ def _log_loop_error(loop: asyncio.AbstractEventLoop, context: dict[str, Any]) ->
 
 
 async def _run(settings: Settings) -> int:
-    service = SchedulerService(settings, on_signals_taken=lambda: signals.install())
-    signals = StopSignals(service.stop)
+    """Run one service for each release that the cluster has while the process lasts."""
+    version = VersionMonitor(settings.options.emulated_version)
+    service = SchedulerService(settings, on_signals_taken=lambda: signals.install(), version=version)
+    signals = StopSignals(lambda: service.stop())
     signals.install()
-    asyncio.get_running_loop().add_signal_handler(signal.SIGUSR2, service.debug)
-    log.info("Starting Berth %s, which decides as kube-scheduler %s does", __version__, KUBERNETES_VERSION)
+    asyncio.get_running_loop().add_signal_handler(signal.SIGUSR2, lambda: service.debug())
+    log.info("Starting Berth %s, which decides as kube-scheduler %s does", __version__, _emulated(settings))
     if compiled is None:
         log.warning(
             "Berth was built without a C compiler: decisions are the same, but scheduling is slower when pods of many "
@@ -57,7 +61,20 @@ async def _run(settings: Settings) -> int:
         )
     for warning in settings.warnings:
         log.warning("%s", warning)
-    return await service.run()
+    while (code := await service.run()) == 0 and (successor := service.successor) is not None:
+        log.info("Following the cluster's version: Berth now decides as kube-scheduler %s does", _emulated(successor))
+        for warning in successor.warnings:
+            if warning not in settings.warnings:
+                log.warning("%s", warning)
+        settings = successor
+        service = SchedulerService(settings, on_signals_taken=signals.install, version=version)
+        if gc.get_freeze_count():  # The previous service's caches were exempt from collection.
+            collect_and_freeze_heap()
+    return code
+
+
+def _emulated(settings: Settings) -> str:
+    return SCHEDULER_VERSIONS[settings.options.feature_gates.release]
 
 
 class StopSignals:

@@ -40,7 +40,7 @@ from scheduler.metrics.component import ComponentMetrics
 from scheduler.metrics.scheduler_metrics import SchedulerMetrics
 from scheduler.remote.leader import SERVING_CERTIFICATE
 from scheduler.server.health import Check
-from scheduler.version import KUBERNETES_VERSION, __version__
+from scheduler.version import SCHEDULER_VERSIONS, __version__, release_text
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -57,6 +57,8 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 _SYNC_PATIENCE: Final = 30.0
+_VERSION_PATIENCE: Final = 2.0
+"""Seconds that the start waits for the cluster's version. It is read again before the first pod is scheduled."""
 _QUIET_WATCH: Final = 0.5
 """Seconds without data after which pausing a watch between burst rounds costs more than it saves."""
 
@@ -64,10 +66,17 @@ _QUIET_WATCH: Final = 0.5
 class SchedulerService:
     """Runs a scheduler until it is told to stop, a part of it fails, or the lease is lost. For one `run`.
 
-    `on_signals_taken` is called where a library has taken the process's signals for itself.
+    `on_signals_taken` is called where a library has taken the process's signals for itself. If `version` selects
+    another release than that of `settings`, the service stops, and `successor` has the settings for the next one.
     """
 
-    def __init__(self, settings: Settings, *, on_signals_taken: Callable[[], None] = lambda: None) -> None:
+    def __init__(
+        self,
+        settings: Settings,
+        *,
+        on_signals_taken: Callable[[], None] = lambda: None,
+        version: VersionMonitor | None = None,
+    ) -> None:
         self._settings = settings
         self._on_signals_taken = on_signals_taken
         self._supervisor = Supervisor()
@@ -75,22 +84,26 @@ class SchedulerService:
         disabled = settings.options.disabled_metrics
         self._metrics = SchedulerMetrics(gates=gates.enabled, disabled=disabled)
         self._component = ComponentMetrics(self._metrics.registry)
-        self._component.build(__version__, KUBERNETES_VERSION)
+        self._component.build(__version__, SCHEDULER_VERSIONS[gates.release])
         self._component.feature_gates(
             (gate.name, "" if gate.stage == "GA" else gate.stage, gates.enabled(gate.name))
-            for gate in known_gates().values()
+            for gate in known_gates(gates.release).values()
         )
         self._ending: asyncio.Future[ExitReason] | None = None
         self._asked_to_stop = False
         self._synced = False
         self._handlers: EventHandlers | None = None
-        self._version = VersionMonitor()
+        self.successor: Settings | None = None
+        self._active_settings: Callable[[], Settings] = lambda: settings
+        self._version = version or VersionMonitor(gates.release)
+        self._version.on_change = self._follow_release
+        self._component.version_support(lambda: self._version.current.is_unsupported)
         self._debugger: Callable[[], CacheDebugger] | None = None
         self._server: SecureServer | None = None
 
     def stop(self) -> None:
         """Request a graceful shutdown."""
-        self._asked_to_stop = True
+        self._asked_to_stop, self.successor = True, None
         self._end(ExitReason.STOPPED)
 
     def debug(self) -> None:
@@ -110,6 +123,10 @@ class SchedulerService:
                 on_rejected=self._metrics.writes_fenced.labels().inc,
             )
             transport = await open_transport(self._settings, self._component, stack, fence=fence)
+            self._session = transport.objects
+            await self._version.ensure_known(self._session, _VERSION_PATIENCE)
+            if self.successor is not None:
+                return ExitReason.NEW_RELEASE.code
             leadership = self._leadership(transport)
             writer, pacer = self._writer(transport, fence, lambda uid: scheduler.unscheduled.get(uid))
             recording = Recording(self._settings, writer, self._metrics)
@@ -132,6 +149,7 @@ class SchedulerService:
                 leads=lambda: leadership is None or leadership.leads,
                 on_signals_taken=self._on_signals_taken,
             )
+            self._active_settings = lambda: self._operators.active_settings
             watchdog = Watchdog(scheduler.lock, self._settings.stall_timeout, lambda: self._end(ExitReason.FAILED))
             server = self._server = await self._serve(
                 stack,
@@ -340,6 +358,9 @@ class SchedulerService:
 
     async def _schedule(self, scheduler: Scheduler, recording: Recording) -> None:
         """Start the leader's controllers, then the scheduling loop."""
+        await self._version.ensure_known(self._session)
+        if self.successor is not None:
+            return
         await self._operators.lead(self._supervisor)
         if self._handlers is not None:
             self._handlers.errors.repeat_events()  # The fence dropped them while this replica was a standby.
@@ -348,6 +369,18 @@ class SchedulerService:
         log.info("Scheduling pods of %s", ", ".join(scheduler.profiles))
         self._supervisor.start(self._reservations.run(), "reservations", may_end=True)
         self._supervisor.start(scheduler.run(), "scheduling", may_end=True)
+
+    def _follow_release(self) -> None:
+        if self._shutting_down():
+            return
+        release = self._version.release
+        try:
+            self.successor = self._active_settings().emulating(release)
+        except ValueError as exc:
+            self._version.pinned = self._version.release = self._settings.options.feature_gates.release
+            log.error("Cannot follow the cluster to Kubernetes %s until a restart: %s", release_text(release), exc)
+            return
+        self._end(ExitReason.NEW_RELEASE)
 
     def _end(self, why: ExitReason) -> None:
         if self._ending is not None and not self._ending.done():

@@ -23,7 +23,7 @@ from scheduler.server.page.handler import PATH as PAGE_PATH
 from scheduler.server.page.handler import serve_page
 from scheduler.server.reviews import KubernetesReviews, client_ca_of_cluster
 from scheduler.server.secure import Access, SecureServer, ServerError
-from scheduler.version import KUBERNETES_VERSION, __version__
+from scheduler.version import SCHEDULER_VERSIONS, __version__, release_text
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -69,7 +69,7 @@ async def start_server(
         configuration=lambda: to_json_value(settings.config if configuration is None else configuration()),
         flags=lambda: flag_values(settings.options),
         version=__version__,
-        kubernetes_version=KUBERNETES_VERSION,
+        kubernetes_version=SCHEDULER_VERSIONS[settings.options.feature_gates.release],
         healthz=health,
         livez=[PING, *liveness],
         readyz=readiness,
@@ -100,6 +100,7 @@ def flag_values(options: Options) -> Mapping[str, str]:
     """Return all flags with their values as texts, for /flagz."""
     values = {name: getattr(options, name) for name in options.__struct_fields__ if name != "ignored"}
     values["feature_gates"] = [f"{name}={str(on).lower()}" for name, on in options.feature_gates.explicit.items()]
+    values["emulated_version"] = release_text(options.emulated_version)
     return {name.replace("_", "-"): _text(value) for name, value in values.items()}
 
 

@@ -37,11 +37,12 @@ class ExitReason(Enum):
     STOPPED = "stopped"
     LEASE_LOST = "lease lost"
     FAILED = "failed"
+    NEW_RELEASE = "new release"
 
     @property
     def code(self) -> int:
         """The exit code of its process."""
-        return 0 if self is ExitReason.STOPPED else 1
+        return 0 if self in (ExitReason.STOPPED, ExitReason.NEW_RELEASE) else 1
 
 
 async def shut_down(

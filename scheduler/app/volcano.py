@@ -5,6 +5,8 @@ from __future__ import annotations
 import logging
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
+
 from scheduler.config.volcano.flags import AUTO
 from scheduler.framework.backlog import with_backlog
 from scheduler.operator.config_reload import poll_file
@@ -53,6 +55,11 @@ class VolcanoService:
 
             detect = settings.operator == AUTO
             self._operator = VolcanoOperator(handle, settings.name, informers, transport.objects, detect=detect)
+
+    @property
+    def settings(self) -> VolcanoSettings:
+        """The settings, with the conf that is active now."""
+        return replace(self._settings, conf=self._runner.conf)
 
     def follow_conf(self, supervisor: Supervisor, running: ActiveConfiguration) -> None:
         """Reload the conf whenever its file changes. A standby does so too."""

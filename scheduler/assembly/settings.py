@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 import msgspec
+from msgspec.structs import replace
 
 from scheduler.assembly.configuration import all_plugins, check_plugins, own_document, read_document, supported_gates
 from scheduler.config.bursts import EVENT_DELAY, INTERVAL
@@ -18,6 +19,7 @@ from scheduler.config.timeouts import (
     STALL_TIMEOUT,
     YIELD_TIMEOUT,
 )
+from scheduler.version import BASE_RELEASE, Release
 
 if TYPE_CHECKING:
     import argparse
@@ -73,6 +75,23 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     max_reserved_nodes: int = MAX_RESERVED_NODES
     reservation_timeout: float = RESERVATION_TIMEOUT
 
+    def with_gates_of(self, release: Release) -> Settings:
+        """Return the settings with the feature gates of another release. Raises FeatureGateError."""
+        gates = self.options.feature_gates
+        kept = [warning for warning in self.warnings if warning not in gates.warnings()]
+        gates = gates.at(release)
+        return replace(self, options=replace(self.options, feature_gates=gates), warnings=(*gates.warnings(), *kept))
+
+    def emulating(self, release: Release) -> Settings:
+        """Return the settings with the gates and the default plugins of another release. Raises ValueError."""
+        moved = self.with_gates_of(release)
+        gates = moved.options.feature_gates
+        loaded = load_config(self.document, source=self.source, known_plugins=self.registry, feature_gates=gates)
+        nodes = loaded.percentage_of_nodes_to_score
+        config = replace(self.config, profiles=loaded.profiles, percentage_of_nodes_to_score=nodes)
+        check_plugins(config, gates=gates, registry=self.registry, source=self.source)
+        return replace(moved, config=config)
+
 
 def read_settings(
     namespace: argparse.Namespace,
@@ -86,7 +105,8 @@ def read_settings(
 
     Raises ConfigError, FeatureGateError, OSError, or ValueError for a plugin that cannot be loaded.
     """
-    gates, warnings = supported_gates(namespace.feature_gates or ())
+    release = getattr(namespace, "emulated_version", None) or BASE_RELEASE
+    gates, warnings = supported_gates(namespace.feature_gates or (), release)
     registry = all_plugins()
     source = namespace.config or ""
     document = read_document(source)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from scheduler.cli.errors import OK, complain, warn
+from scheduler.cli.gates import add_gate_flags, read_gates
 from scheduler.cli.parsers import add_command
 from scheduler.config.volcano.flags import add_volcano_flags
 
@@ -43,21 +44,22 @@ def add_parser(subparsers: SubParsers) -> None:
         "rbac: the rules that the enabled plugins declare, as chart values",
     )
     parser.add_argument("--config", metavar="FILE", default="", help="configuration file (default: built in)")
-    parser.add_argument("--feature-gates", metavar="A=true,B=false", action="append", help="feature gates to set")
+    add_gate_flags(parser, "feature gates to set", default="1.37")
     parser.add_argument("-o", "--output", choices=("yaml", "json"), default="yaml", help="format (default yaml)")
     add_volcano_flags(parser)
 
 
 def main(namespace: argparse.Namespace) -> int:
     """Print the effective configuration, the feature gates or the RBAC rules."""
-    from scheduler.assembly.configuration import all_plugins, check_plugins, read_config, supported_gates
+    from scheduler.assembly.configuration import all_plugins, check_plugins, read_config
     from scheduler.assembly.declarations import rbac_rules
     from scheduler.assembly.volcano_settings import read_volcano_settings
     from scheduler.cli.structured import as_json, as_yaml, printable_json, printable_yaml
     from scheduler.config.render import to_json, to_yaml
 
+    warnings: list[str] = []
     try:
-        gates, warnings = supported_gates(namespace.feature_gates or ())
+        gates = read_gates(namespace)
         if namespace.what == "features":
             text = gates.listing() + "\n"
         else:

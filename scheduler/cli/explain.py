@@ -106,7 +106,7 @@ def _flag_conflict(namespace: argparse.Namespace) -> str:
     if local_profile.is_given(namespace) and (
         namespace.kind == "node" or namespace.recorded or namespace.attempt is not None
     ):
-        return "--config and --feature-gates evaluate a pod or group locally, so no node or record can be shown"
+        return "--config, --feature-gates and --emulated-version evaluate locally, so no node or record can be shown"
     if namespace.attempt is not None and (namespace.fresh or namespace.from_cluster):
         return "--attempt selects a recorded attempt: omit --fresh and --from-cluster"
     if namespace.kind == "podgroup":

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final, TypeVar
 
 from scheduler.cli import local_profile, remote, room_offer
 from scheduler.cli.errors import FAILED, OK, complain, note, warn
+from scheduler.cli.gates import pinned_release, read_gates
 from scheduler.config.volcano.types import DEFAULT_SCHEDULER_NAME
 from scheduler.escaping import escape_message
 
@@ -135,13 +136,10 @@ async def load(flags: argparse.Namespace) -> LocalGroups:
 
 async def load_gangs(flags: argparse.Namespace) -> LocalGangs:
     """Read the files or the cluster for a gang of any kind. Raises ConfigError, FeatureGateError or ManifestError."""
-    from scheduler.assembly.configuration import supported_gates
     from scheduler.simulate.inputs.files import read_text
     from scheduler.simulate.local_gangs import GivenSettings, LocalGangs
 
-    gates, warnings = supported_gates(flags.feature_gates) if flags.feature_gates else (None, [])
-    for warning in warnings:
-        warn(warning)
+    gates = read_gates(flags) if flags.feature_gates else None
     config = (flags.config, read_text(flags.config)) if flags.config else None
     conf = cache(partial(_volcano_conf, flags))
     if flags.volcano_conf:
@@ -153,7 +151,9 @@ async def load_gangs(flags: argparse.Namespace) -> LocalGangs:
 async def _read(flags: argparse.Namespace, reader: Callable[..., V]) -> V:
     cluster = (flags.kubeconfig, flags.context) if uses_cluster(flags) else None
     # Reading the cluster starts its own event loop.
-    return await asyncio.to_thread(reader, paths=flags.filename, cluster=cluster, note=note)
+    return await asyncio.to_thread(
+        reader, paths=flags.filename, cluster=cluster, note=note, emulated=pinned_release(flags)
+    )
 
 
 def _volcano_conf(flags: argparse.Namespace) -> VolcanoConf:

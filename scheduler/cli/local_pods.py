@@ -11,6 +11,7 @@ from scheduler.assembly.configuration import all_plugins
 from scheduler.assembly.errors import ManifestError
 from scheduler.cli import groups, remote
 from scheduler.cli.errors import note, warn
+from scheduler.cli.gates import pinned_release
 from scheduler.config.load import default_config
 from scheduler.config.volcano.types import DEFAULT_SCHEDULER_NAME as VOLCANO
 from scheduler.explain.explanation import attributed, explain
@@ -19,6 +20,7 @@ from scheduler.simulate.gang_kinds import groups_of
 from scheduler.simulate.inputs import live
 from scheduler.simulate.inputs.declared import extra_kinds
 from scheduler.simulate.local_explain import LocalCluster, pod_among
+from scheduler.version import emulated_for
 
 if TYPE_CHECKING:
     import argparse
@@ -33,7 +35,7 @@ if TYPE_CHECKING:
 
 async def evaluate_pod(flags: argparse.Namespace, local: LocalConfig, namespace: str, name: str) -> PodExplanation:
     """Evaluate a pod in this process. Raises ManifestError or ConfigError."""
-    objects = await _read(flags, local)
+    objects, local = await _read(flags, local)
     pod = pod_among(objects, namespace, name)
     if pod.spec.scheduler_name == flags.volcano_scheduler_name and not _has_profile(local, pod.spec.scheduler_name):
         assumed = f"the Volcano conf {flags.volcano_conf}" if flags.volcano_conf else "Volcano's default conf"
@@ -69,7 +71,8 @@ async def evaluate_pending(
     if not (wanted := [group for group in pending if group.profile not in excluded]):
         return skipped
     try:
-        cluster = LocalCluster(await _read(flags, local), {group.profile for group in wanted}, *local)
+        objects, local = await _read(flags, local)
+        cluster = LocalCluster(objects, {group.profile for group in wanted}, *local)
     except ManifestError as exc:
         remote.warn_not_evaluated(exc)
         return tuple(pending)
@@ -79,17 +82,19 @@ async def evaluate_pending(
     return (*evaluated, *skipped)
 
 
-async def _read(flags: argparse.Namespace, local: LocalConfig) -> list[Model]:
-    """List the objects that the configuration reads, and print what the caller may not see."""
+async def _read(flags: argparse.Namespace, local: LocalConfig) -> tuple[list[Model], LocalConfig]:
+    """Return the objects that the configuration reads, and the gates of their release. Print what was not read."""
+    pinned = pinned_release(flags)
     config = local.config or default_config(feature_gates=local.gates)
     kinds = extra_kinds([(config, local.source)], all_plugins(), local.gates)
-    found = await live.read_cluster(flags.kubeconfig, flags.context, finished_members=bool(kinds))
+    found = await live.read_cluster(flags.kubeconfig, flags.context, finished_members=bool(kinds), emulated=pinned)
     declared, notes = await live.read_kinds(flags.kubeconfig, flags.context, kinds) if kinds else ([], [])
     if found.version.warning:
         warn(found.version.warning)
     for text in (*found.notes, *notes):
         note(text)
-    return [*found.objects, *declared]
+    gates = local.gates.at(pinned or emulated_for(found.version.release))
+    return [*found.objects, *declared], local._replace(gates=gates)
 
 
 def _has_profile(local: LocalConfig, name: str) -> bool:

@@ -73,7 +73,7 @@ def main(namespace: argparse.Namespace) -> int:
     except SelectorError as exc:
         return complain(exc)
     if namespace.recorded and local_profile.is_given(namespace):
-        return complain("--recorded evaluates nothing: omit --config and --feature-gates")
+        return complain("--recorded evaluates nothing: omit --config, --feature-gates and --emulated-version")
     return groups.run(_pending(namespace))
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from typing import TYPE_CHECKING
 
 from scheduler.cli.errors import note, warn
@@ -86,8 +86,9 @@ def way_of(namespace: argparse.Namespace, connection: Connection) -> AbstractAsy
 
 @asynccontextmanager
 async def asking(namespace: argparse.Namespace, connection: Connection) -> AsyncIterator[DecisionsClient]:
-    """Yield a client for the scheduler that the flags select. Raises ReachError."""
+    """Yield a client for the scheduler that the flags select, then warn if it is too old. Raises ReachError."""
     from scheduler.remote.api_client import DecisionsClient
+    from scheduler.remote.leader import ReachError
     from scheduler.remote.reconnect import FAILOVER_TIMEOUT, Reconnecting
 
     requests = Reconnecting(
@@ -97,7 +98,11 @@ async def asking(namespace: argparse.Namespace, connection: Connection) -> Async
         same_leader=True,
     )
     try:
-        yield DecisionsClient(requests)
+        client = DecisionsClient(requests)
+        yield client
+        with suppress(ReachError):  # The command has its answer, and the user may lack access to the overview.
+            if (overview := await client.overview()).version_unsupported:
+                warn(overview.version_warning)
     finally:
         await requests.close()
 

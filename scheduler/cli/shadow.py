@@ -8,6 +8,7 @@ import sys
 from typing import TYPE_CHECKING, Any, Final
 
 from scheduler.cli.errors import FAILED, OK, complain, warn
+from scheduler.cli.gates import add_gate_flags
 from scheduler.cli.parsers import add_command, whole
 from scheduler.config.flags import seconds
 from scheduler.escaping import unwrapped
@@ -62,9 +63,7 @@ def add_parser(subparsers: SubParsers) -> None:
         help=f"scheduler to observe (may be repeated; default: the profiles of --config, or {_DEFAULT_SCHEDULER})",
     )
     parser.add_argument("--config", default="", metavar="FILE", help="the observed scheduler's configuration")
-    parser.add_argument(
-        "--feature-gates", action="append", default=[], metavar="A=true,B=false", help="as in kube-scheduler"
-    )
+    add_gate_flags(parser)
     parser.add_argument("--kubeconfig", default=None, metavar="FILE", help="kubeconfig file (default: $KUBECONFIG)")
     parser.add_argument("--context", default="", metavar="NAME", help="kubeconfig context")
     parser.add_argument(

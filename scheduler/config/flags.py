@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from scheduler.config.duration import Duration
 from scheduler.config.features import parse_bool
+from scheduler.version import BASE_RELEASE, RELEASES, Release, release_text
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Sequence
@@ -73,6 +74,16 @@ def int32(text: str) -> int:
     if not -(2**31) <= value < 2**31:
         raise argparse.ArgumentTypeError(f"invalid 32-bit integer {text!r}")
     return value
+
+
+def emulated_release(text: str) -> Release:
+    """A release such as 1.38, also in kube-scheduler's form kube=1.38. Raises argparse.ArgumentTypeError."""
+    known = {release_text(release): release for release in RELEASES}
+    name = text.removeprefix("kube=").removeprefix("v")
+    if name not in known:
+        choices, base = " or ".join(known), release_text(BASE_RELEASE)
+        raise argparse.ArgumentTypeError(f"cannot emulate {text!r}: use {choices}; {base} also serves older clusters")
+    return known[name]
 
 
 class _List(argparse.Action):
@@ -179,7 +190,15 @@ _GROUPS: Final[dict[str, tuple[_Flag, ...]]] = {
             seconds,
         ),
     ),
-    "feature gate": (_Flag("feature-gates", "Feature gates, as Name=true,Other=false; may be repeated.", many=True),),
+    "feature gate": (
+        _Flag("feature-gates", "Feature gates, as Name=true,Other=false; may be repeated.", many=True),
+        _Flag(
+            "emulated-version",
+            f"Decide as kube-scheduler {' or '.join(map(release_text, RELEASES))} does.",
+            "the API server's",
+            emulated_release,
+        ),
+    ),
     "metrics": (_Flag("disabled-metrics", "Full names of metrics to disable.", many=True),),
     "logs": (
         _Flag("logging-format", "Format of the log.", "text", choices=("text", "json")),
@@ -202,8 +221,7 @@ _NO_EFFECT: Final = {
 _REFUSED: Final = {
     "allow-metric-labels": "label values can't be restricted",
     "allow-metric-labels-manifest": "label values can't be restricted",
-    "emulated-version": "no version but 1.37 is emulated",
-    "min-compatibility-version": "it is always 1.36",
+    "min-compatibility-version": "it is always the release before the emulated one",
     "requestheader-allowed-names": "users aren't taken from request headers",
     "requestheader-client-ca-file": "users aren't taken from request headers",
     "requestheader-extra-headers-prefix": "users aren't taken from request headers",
@@ -220,6 +238,7 @@ _METAVARS: Final[dict[Callable[[str], Any], str]] = {
     address: "IP",
     duration: "DURATION",
     seconds: "DURATION",
+    emulated_release: "VERSION",
     finite: "N",
     int: "N",
     int32: "N",

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from scheduler.config.errors import ConfigError, FieldError, invalid, plain
 from scheduler.config.features import FeatureGates
 from scheduler.config.validation import validate_leader_election
+from scheduler.version import BASE_RELEASE, Release
 
 if TYPE_CHECKING:
     import argparse
@@ -48,7 +49,8 @@ class Options(msgspec.Struct, frozen=True, kw_only=True):
     """Values of kube-scheduler's flags, named as the flags are. Spans of time are seconds.
 
     `config` is the file's path ("" without one), `secure_port` 0 means not to serve, `v` is the verbosity.
-    `ignored` are the flags that were given but count only without --config.
+    `ignored` are the flags that were given but count only without --config. `emulated_version` is empty if the
+    scheduler follows the API server; `feature_gates.release` is the release in force.
     """
 
     config: str = ""
@@ -77,11 +79,13 @@ class Options(msgspec.Struct, frozen=True, kw_only=True):
     v: int = 0
     feature_gates: FeatureGates = msgspec.field(default_factory=FeatureGates)
     ignored: tuple[str, ...] = ()
+    emulated_version: Release = ()
 
 
 def gates_from_flags(namespace: argparse.Namespace) -> FeatureGates:
     """The feature gates of the command line. Raises FeatureGateError; `load_config` needs them first."""
-    return FeatureGates.parse(*(namespace.feature_gates or ()))
+    release = getattr(namespace, "emulated_version", None) or BASE_RELEASE
+    return FeatureGates.parse(*(namespace.feature_gates or ()), release=release)
 
 
 def apply_flags(

@@ -11,7 +11,7 @@ from scheduler.cache.order import zone_key
 from scheduler.explain.decision_view import ERROR, SCHEDULED, UNSCHEDULABLE
 from scheduler.explain.places import queue_counts
 from scheduler.explain.views import NodePods, NodesView, Overview
-from scheduler.version import KUBERNETES_VERSION, __version__
+from scheduler.version import BASE_RELEASE, SCHEDULER_VERSIONS, __version__
 
 if TYPE_CHECKING:
     from collections.abc import Hashable
@@ -58,7 +58,7 @@ def overview(scheduler: Scheduler, records: Records | None, *, leader: bool, sta
     return Overview(
         time=format_time(now),
         version=__version__,
-        kubernetes_version=KUBERNETES_VERSION,
+        kubernetes_version=SCHEDULER_VERSIONS[scheduler.handle.release if scheduler.handle else BASE_RELEASE],
         leader=leader,
         started=format_time(started),
         profiles=tuple(scheduler.profiles),

@@ -10,7 +10,7 @@ from prometheus_client import ProcessCollector
 from scheduler.metrics.instruments import Counter, Gauge, Histogram, Spec
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Callable, Iterable
 
     from prometheus_client import CollectorRegistry
 
@@ -55,6 +55,11 @@ BUILD_INFO = Spec(
     "it matches, and the Python version, implementation and platform it runs on.",
     labels=("version", "kubernetes_version", "python_version", "implementation", "platform"),
 )
+VERSION_UNSUPPORTED = Spec(
+    "berth_kubernetes_version_unsupported",
+    "ALPHA",
+    "1 if the API server is newer than every Kubernetes release whose API fields Berth knows, otherwise 0.",
+)
 
 
 class ComponentMetrics:
@@ -67,6 +72,7 @@ class ComponentMetrics:
         self._leader = Gauge(LEADER, registry)
         self._features = Gauge(FEATURES, registry)
         self._build = Gauge(BUILD_INFO, registry)
+        self._unsupported = Gauge(VERSION_UNSUPPORTED, registry)
         ProcessCollector(registry=registry)
 
     def request_series(self, code: str, method: str, host: str) -> tuple[CounterSeries, HistogramSeries]:
@@ -88,6 +94,10 @@ class ComponentMetrics:
         """Record feature gates: name, stage (ALPHA, BETA, DEPRECATED or, for GA, empty), enabled."""
         for name, stage, enabled in gates:
             self._features.labels(name, stage).set(1.0 if enabled else 0.0)
+
+    def version_support(self, is_unsupported: Callable[[], bool]) -> None:
+        """Report at each scrape whether the API server's version is unsupported."""
+        self._unsupported.read(lambda: {(): float(is_unsupported())})
 
     def build(self, version: str, kubernetes_version: str) -> None:
         """Record what is running."""

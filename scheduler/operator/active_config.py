@@ -92,6 +92,11 @@ class ActiveConfiguration:
         return replace(self._flagged, profiles=live.profiles, percentage_of_nodes_to_score=nodes)
 
     @property
+    def document(self) -> Mapping[str, Any]:
+        """The last valid content of the configuration file, without changes that need a restart."""
+        return self._document
+
+    @property
     def hash(self) -> str:
         """A short digest of the active configuration."""
         text = msgspec.json.encode(to_json_value(self.config), order="sorted")

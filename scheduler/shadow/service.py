@@ -18,18 +18,19 @@ from scheduler.assembly.build import assemble, connect, start_polls
 from scheduler.assembly.errors import SettingsError, StartError
 from scheduler.assembly.extenders import without_binding
 from scheduler.assembly.settings import Settings  # noqa: TC001 - msgspec resolves annotations at run time
-from scheduler.assembly.skew import read_version
+from scheduler.assembly.skew import ClusterVersion, read_version
 from scheduler.client.informers import Informers, SyncTimeoutError
 from scheduler.client.memory import MemoryCluster, MemoryWriter
 from scheduler.client.supervise import Supervisor
 from scheduler.client.transport.session import Session
+from scheduler.config.features import FeatureGateError
 from scheduler.metrics.component import ComponentMetrics
 from scheduler.metrics.observing import ObservingMetrics
 from scheduler.metrics.scheduler_metrics import SchedulerMetrics
 from scheduler.server.health import Check
 from scheduler.shadow.observer import Observer
 from scheduler.shadow.report import Outcome, Tally
-from scheduler.version import KUBERNETES_VERSION, __version__
+from scheduler.version import SCHEDULER_VERSIONS, __version__, emulated_for
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -93,7 +94,6 @@ class ShadowService:
         self._on_progress = on_progress
         self._metrics = SchedulerMetrics(gates=settings.options.feature_gates.enabled)
         self._component = ComponentMetrics(self._metrics.registry)
-        self._component.build(__version__, KUBERNETES_VERSION)
         self._observing = ObservingMetrics(self._metrics.registry)
         for profile in settings.config.profiles:
             self._observing.start_at_zero(profile.scheduler_name, map(str, Outcome))
@@ -114,13 +114,11 @@ class ShadowService:
         Raises StartError if observation cannot start, and TaskDiedError if a background task fails.
         """
         supervisor = Supervisor()
-        scheduler = self._assemble()
-        observer = Observer(scheduler, self._tally)
         async with AsyncExitStack() as stack:
             session = await self._session(stack)
-            version = await read_version(session)
-            if version.warning:
-                log.warning("%s", version.warning)
+            version = await self._follow_version(session)
+            scheduler = self._assemble()
+            observer = Observer(scheduler, self._tally)
             informers = Informers(session)
             start_polls(scheduler, session, supervisor)
             connect(scheduler, informers, observer)
@@ -141,6 +139,21 @@ class ShadowService:
                     await server.stop()
         observer.settle(all_open=True)
         return replace(self._tally.report(), cluster_version=version.version, version_warning=version.warning)
+
+    async def _follow_version(self, session: Session) -> ClusterVersion:
+        """Read the cluster's version, and take the gates of its release unless another one is pinned."""
+        pinned = self._settings.options.emulated_version
+        version = await read_version(session, pinned)
+        if version.warning:
+            log.warning("%s", version.warning)
+        release = pinned or emulated_for(version.release)
+        try:
+            self._settings = self._settings.with_gates_of(release)
+        except FeatureGateError as exc:
+            raise SettingsError(str(exc)) from exc
+        self._component.build(__version__, SCHEDULER_VERSIONS[release])
+        self._component.version_support(lambda: version.is_unsupported)
+        return version
 
     def _assemble(self) -> Scheduler:
         settings = self._settings

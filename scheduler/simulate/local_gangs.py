@@ -39,6 +39,7 @@ if TYPE_CHECKING:
     from scheduler.explain.views import GroupExplanation
     from scheduler.simulate.simulation import Simulation
     from scheduler.simulate.world import Key
+    from scheduler.version import Release
 
 _GANG_GATES = ("GenericWorkload", "TopologyAwareWorkloadScheduling")
 _COSCHEDULING = {
@@ -64,7 +65,7 @@ class GivenSettings(NamedTuple):
 class LocalGangs:
     """Files, or the cluster of a kubeconfig and a context, or both. Methods raise ManifestError or ConfigError.
 
-    `note` receives remarks on the input, and each setting that was assumed.
+    `note` receives remarks on the input, and each setting that was assumed. `emulated` overrides the input's release.
     """
 
     def __init__(
@@ -74,13 +75,15 @@ class LocalGangs:
         paths: Sequence[str] = (),
         cluster: tuple[str, str] | None = None,
         note: Callable[[str], object] = lambda _text: None,
+        emulated: Release = (),
     ) -> None:
         self._note, self._replay = note, bool(paths)
-        self._input = LocalInput(paths, cluster, note)
+        self._input = LocalInput(paths, cluster, note, emulated)
         if (included := self._input.manifests.config) is not None and given.config is not None:
             raise ManifestError(f"{included[0]}: the input has a KubeSchedulerConfiguration, so omit --config")
-        self._given = given._replace(config=given.config or included)
-        gates = given.gates or FeatureGates(dict.fromkeys(_GANG_GATES, True))
+        release = self._input.release
+        self._given = given._replace(config=given.config or included, gates=given.gates and given.gates.at(release))
+        gates = self._given.gates or FeatureGates(dict.fromkeys(_GANG_GATES, True), release)
         kinds = extra_kinds([(self._config(gates), "")], all_plugins(), gates)
         self._watched = {kind.key for kind in kinds}
         declared = {kind.key: kind for kind in (*GROUP_KINDS.values(), *kinds)}
@@ -173,12 +176,12 @@ class LocalGangs:
 
     def _assumed_gates(self) -> FeatureGates:
         if not self._has(KUBERNETES_GANGS):
-            return FeatureGates()
+            return FeatureGates(release=self._input.release)
         groups = map(POD_GROUPS.read, self._world.of(POD_GROUPS.resource.type).values())
         names = _GANG_GATES[: 1 + any(group.topology_key for group in groups)]
         flag = ",".join(f"{name}=true" for name in names)
         self._note(f"Assuming --feature-gates {flag} for the PodGroups of {KUBERNETES_GANGS}.")
-        return FeatureGates(dict.fromkeys(names, True))
+        return FeatureGates(dict.fromkeys(names, True), self._input.release)
 
     def _config(self, gates: FeatureGates, name: str = "", *, coscheduling: bool = False) -> KubeSchedulerConfiguration:
         """Return the given configuration, or else the default profile under the scheduler name `name`."""

@@ -52,7 +52,10 @@ def test_a_process_runs_its_service_to_the_end(monkeypatch, caplog, module):
     caplog.set_level("INFO")
 
     class Service:
-        def __init__(self, given, *, on_signals_taken):
+        successor = None
+
+        def __init__(self, given, *, on_signals_taken, version):
+            self.version = version
             self.given = given
             self.on_signals_taken = on_signals_taken
             self.stopped = asyncio.Event()

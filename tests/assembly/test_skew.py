@@ -23,11 +23,66 @@ async def test_the_same_minor_release_is_no_skew(server, version):
     assert await read(server, {"gitVersion": version}) == ClusterVersion(version, "", (1, 37))
 
 
-@pytest.mark.parametrize("version", ["v1.34.3", "v1.38.0-alpha.1", "v1.3.7", "v1.370.0", "v2.37.2", "v1.31.4-gke.1"])
-async def test_another_release_gets_a_warning_with_both_versions(server, version):
+@pytest.mark.parametrize("version", ["v1.34.3", "v1.3.7", "v1.31.4-gke.1"])
+async def test_an_older_release_gets_a_warning_with_both_versions(server, version):
     found = await read(server, {"gitVersion": version})
     assert found.version == version
     assert f"runs Kubernetes {version}, but Berth decides as kube-scheduler {KUBERNETES_VERSION}" in found.warning
+    assert not found.is_unsupported
+
+
+async def test_the_next_release_is_skew_only_if_another_is_pinned(server):
+    assert await read(server, {"gitVersion": "v1.38.0-rc.0"}) == ClusterVersion("v1.38.0-rc.0", "", (1, 38))
+    async with Session(server.connection, qps=0) as session:
+        pinned = await read_version(session, (1, 37))
+    assert f"but Berth decides as kube-scheduler {KUBERNETES_VERSION}" in pinned.warning
+
+
+@pytest.mark.parametrize("version", ["v1.39.0-alpha.1", "v1.370.0", "v2.37.2"])
+async def test_a_release_newer_than_the_inventory_is_unsupported(server, version):
+    found = await read(server, {"gitVersion": version})
+    assert found.is_unsupported
+    assert "decides as kube-scheduler v1.38" in found.warning
+    assert found.warning.endswith("newer than 1.38, so it may place pods wrongly. Upgrade Berth.")
+
+
+async def releases_after(server, monitor, *versions):
+    """Return the monitor's release after reading each version, and the number of changes that it reported."""
+    changes, releases = [], []
+    monitor.on_change = lambda: changes.append(monitor.release)
+    async with Session(server.connection, qps=0) as session:
+        for version in versions:
+            server.on("GET", "/version", reply({"gitVersion": version}) if version else reply({}, 403))
+            await monitor.refresh(session)
+            releases.append(monitor.release[1])
+    return releases, len(changes)
+
+
+@pytest.mark.parametrize(
+    ("versions", "releases", "changes"),
+    [
+        (["v1.38.1"], [38], 1),
+        (["", "v1.39.0"], [37, 38], 1),
+        (["v1.34.0", "v1.37.0", "v1.37.0"], [37, 37, 37], 0),
+        (["v1.37.0", "v1.38.0", "", "v1.38.0"], [37, 37, 37, 38], 1),
+        (["v1.37.0", "v1.38.0", "v1.37.0", "v1.38.0"], [37, 37, 37, 37], 0),  # behind a load balancer
+        (["v1.38.0", "v1.37.0", "v1.37.0"], [38, 38, 37], 2),  # a rollback
+    ],
+)
+async def test_the_release_follows_the_first_read_and_then_two_that_agree(server, versions, releases, changes):
+    assert await releases_after(server, VersionMonitor(), *versions) == (releases, changes)
+
+
+async def test_a_pinned_release_stays(server, caplog):
+    assert await releases_after(server, VersionMonitor((1, 37)), "v1.38.0", "v1.38.0") == ([37, 37], 0)
+    assert [record.levelname for record in caplog.records] == ["WARNING"]
+
+
+@pytest.mark.parametrize(("version", "level"), [("v1.34.0", "INFO"), ("v1.38.0", "INFO"), ("v1.39.0", "WARNING")])
+async def test_only_a_newer_server_is_logged_as_a_warning(server, caplog, version, level):
+    caplog.set_level("INFO", "scheduler.assembly.skew")
+    await releases_after(server, VersionMonitor(), version, version)
+    assert [record.levelname for record in caplog.records] == [level]
 
 
 async def test_the_emulated_release_is_the_one_compared(server):

@@ -123,7 +123,7 @@ class TestExplain:
         ("--config=missing.yaml", "missing.yaml"),
         ("--config=README.md", "README.md"),
         ("--feature-gates=Nope=true", "Nope"),
-        ("--config=x --recorded", "--config and --feature-gates"),
+        ("--config=x --recorded", "--config, --feature-gates and --emulated-version"),
     ],
 )
 def test_a_bad_configuration_is_an_invalid_flag(scheduler, capsys, command, flags, problem):

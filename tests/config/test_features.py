@@ -101,7 +101,7 @@ def test_unsupported_lists_gates_that_would_change_decisions():
 
 @pytest.mark.parametrize("name", sorted(SCHEDULER_GATES - SWITCHABLE_GATES))
 def test_a_gate_of_the_scheduler_that_is_known_at_its_default_only_is_refused_the_other_way(name):
-    known = known_gates()
+    known = all_gates()
     other = not known[name].default
     if known[name].locked:
         with pytest.raises(FeatureGateError, match=f"cannot set feature gate {name} to "):
@@ -118,7 +118,7 @@ def test_a_gate_that_can_be_switched_is_accepted_both_ways(name):
 
 def closure(name: str, *, on: bool) -> dict[str, bool]:
     """A gate with those that must be switched with it: what it needs, or what needs it."""
-    known = known_gates()
+    known = known_gates() if name in known_gates() else all_gates()
     values = {name: on}
     while True:
         if on:
@@ -140,7 +140,7 @@ def test_setting_a_gate_that_is_on_its_way_out_is_warned_of():
 
 def test_the_listing_has_each_gate_of_the_scheduler_with_stage_default_and_use():
     lines = FeatureGates.parse("OpportunisticBatching=false").listing().splitlines()
-    assert len(lines) == len(SCHEDULER_GATES)
+    assert len(lines) == len(SCHEDULER_GATES & known_gates().keys())
     assert "OpportunisticBatching=false (BETA - default=true)" in lines
     assert "PodGroupPreemptionPolicy=false (ALPHA - default=false) default only" in lines
     assert "DynamicResourceAllocation=true (GA - default=true) locked" in lines

@@ -73,7 +73,12 @@ def test_bad_values_are_refused(parser, capsys, argument, message):
 
 @pytest.mark.parametrize(
     "argument",
-    ["--tls-sni-cert-key=a,b", "--requestheader-client-ca-file=f", "--allow-metric-labels=a=b", "--emulated-version"],
+    [
+        "--tls-sni-cert-key=a,b",
+        "--requestheader-client-ca-file=f",
+        "--allow-metric-labels=a=b",
+        "--min-compatibility-version",
+    ],
 )
 def test_flags_that_ask_for_what_berth_lacks_are_refused_with_the_reason(parser, capsys, argument):
     name = argument.partition("=")[0]

@@ -151,7 +151,7 @@ def test_each_scheduler_gate_is_listed_once_under_the_right_heading():
     listed = []
     for section in generate()["reference-gates.md"].split("\n## ")[1:]:
         rows = cells(section)
-        for name, default in zip(rows[::4], rows[1::4], strict=True):
+        for name, default in zip(rows[::5], rows[1::5], strict=True):
             (expected,) = (outcome for title, outcome in accepted.items() if section.startswith(title))
             assert features.FeatureGates().enabled(name) == (default == "true")
             assert outcome_of_changing(name) == expected, name
@@ -161,7 +161,7 @@ def test_each_scheduler_gate_is_listed_once_under_the_right_heading():
 
 def outcome_of_changing(name):
     """Flip a gate, together with the gates that must follow it, and return why Berth refuses, or None."""
-    known = features.known_gates()
+    known = features.known_gates() if name in features.known_gates() else features.all_gates()
     values = {name: not known[name].default}
     for _ in known:
         needed = [other for one in values for other in known[one].requires]

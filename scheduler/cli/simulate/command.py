@@ -63,8 +63,8 @@ def _infrequent_gc() -> Iterator[None]:
 
 
 def _main(namespace: argparse.Namespace) -> int:
-    from scheduler.assembly.configuration import all_plugins, supported_gates
-    from scheduler.cli.errors import warn
+    from scheduler.assembly.configuration import all_plugins
+    from scheduler.cli.gates import read_gates
     from scheduler.cli.progress import progress_line
     from scheduler.cli.simulate.checks import Checks
     from scheduler.cli.simulate.conditions import exit_status
@@ -93,16 +93,14 @@ def _main(namespace: argparse.Namespace) -> int:
     check_volcano(namespace)
     check_usage(namespace)
     check_filling(namespace)
-    gates, warnings = supported_gates(namespace.feature_gates)
-    for warning in warnings:
-        warn(warning)
     registry = all_plugins()
     if namespace.jsonl:
         from scheduler.cli.simulate.jsonl import run_cases
 
-        return run_cases(registry, gates, namespace.fail_on, self_check=namespace.self_check)
+        return run_cases(registry, read_gates(namespace), namespace.fail_on, self_check=namespace.self_check)
     with progress_line() as progress:
         manifests = read_input(namespace, progress)
+        gates = read_gates(namespace, manifests.release)
         setting = Setting(namespace, manifests, registry, gates)
         configs = setting.configs()
         kinds = extra_kinds([(one.config, one.source) for one in configs], registry, gates)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 from typing import TYPE_CHECKING, Any, Final
 
+from scheduler.cli.gates import add_gate_flags
 from scheduler.cli.parsers import add_command, whole
 from scheduler.cli.simulate.output import OUTPUTS
 
@@ -172,9 +173,7 @@ def _add_configuration(group: argparse._ArgumentGroup) -> None:
         metavar="PATH=VALUE",
         help="set a field of the configuration, as in profiles[0].plugins.multiPoint.enabled[NodeAffinity].weight=5",
     )
-    group.add_argument(
-        "--feature-gates", action="append", default=[], metavar="A=true,B=false", help="as in kube-scheduler"
-    )
+    add_gate_flags(group, default="that of the cluster or snapshot, else 1.37")
     group.add_argument("--seed", type=int, default=0, metavar="N", help="tie-breaking seed (default 0)")
     group.add_argument(
         "--self-check", action="store_true", help="compare each decision with one made from scratch; slow"

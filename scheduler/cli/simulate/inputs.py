@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
+from scheduler.cli.gates import pinned_release
 from scheduler.cli.simulate.flags import VOLCANO_NAME
 
 if TYPE_CHECKING:
@@ -138,17 +139,25 @@ def compares(namespace: argparse.Namespace) -> bool:
 
 def read_input(namespace: argparse.Namespace, progress: Progress) -> Manifests:
     """Read the live cluster if requested, and then the files, which override it. Raises ManifestError."""
+    from scheduler.assembly.configuration import supported_gates
     from scheduler.simulate.inputs.manifests import Manifests, read_manifests
 
+    gates, _ = supported_gates(getattr(namespace, "feature_gates", ()))  # Invalid gates fail before anything is read.
     found = Manifests()
     if namespace.from_cluster:
-        from scheduler.assembly.configuration import supported_gates
         from scheduler.simulate.inputs.live import read_cluster
 
         found.begin("the cluster")
-        gangs = bool(namespace.volcano_confs) or supported_gates(namespace.feature_gates)[0].enabled("GenericWorkload")
+        gangs = bool(namespace.volcano_confs) or gates.enabled("GenericWorkload")
         live = asyncio.run(
-            read_cluster(namespace.kubeconfig, namespace.context, progress, finished_members=gangs, creation=True)
+            read_cluster(
+                namespace.kubeconfig,
+                namespace.context,
+                progress,
+                finished_members=gangs,
+                creation=True,
+                emulated=pinned_release(namespace),
+            )
         )
         for item in live.objects:
             found.add("the cluster", item)
@@ -158,9 +167,7 @@ def read_input(namespace: argparse.Namespace, progress: Progress) -> Manifests:
         found.namespace = live.namespace
         if live.namespace not in ("", "default") and (namespace.filename or namespace.fill) and not namespace.namespace:
             found.notes.append(f"Manifests default to the context's namespace, {live.namespace}; -n selects another.")
-        if live.version.warning:
-            found.notes.append(f"berth: warning: {live.version.warning}")
-        found.cluster_version = live.version
+        found.set_cluster_version(live.version)
         found.left_out.update(live.left_out)
     found.namespace = namespace.namespace or found.namespace
     read_manifests(namespace.filename, over=found, progress=progress, recursive=namespace.recursive)

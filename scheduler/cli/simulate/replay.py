@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from scheduler.assembly.configuration import all_plugins, supported_gates
-from scheduler.cli.errors import warn
+from scheduler.assembly.configuration import all_plugins
+from scheduler.cli.gates import read_gates
 from scheduler.cli.progress import progress_line
 from scheduler.cli.simulate.conditions import exit_status, fail_on_results, self_check_result
 from scheduler.cli.simulate.findings import input_notes, print_remarks
@@ -58,14 +58,11 @@ _EXCLUDED: Final = (
 def run_replay(namespace: argparse.Namespace) -> int:
     """Run the command and return its exit status. Raises the errors that `berth simulate` reports."""
     _check_usage(namespace)
-    gates, warnings = supported_gates(namespace.feature_gates)
-    for warning in warnings:
-        warn(warning)
     with progress_line() as progress:
         manifests = read_input(namespace, progress)
         progress(f"reading {namespace.replay}", 0, None)
         trace, exported = read_trace(namespace.replay, manifests)
-        setting = Setting(namespace, manifests, all_plugins(), gates)
+        setting = Setting(namespace, manifests, all_plugins(), read_gates(namespace, manifests.release))
         sides = _sides(setting)
         world, changes = changed_world(namespace, manifests)
         worlds = [base_world(manifests)[0], world] if namespace.compare else [world] * len(sides)

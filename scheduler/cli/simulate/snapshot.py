@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from scheduler.cli.errors import OK, note, warn
+from scheduler.cli.gates import pinned_release
 
 if TYPE_CHECKING:
     import argparse
@@ -64,6 +65,7 @@ def save_snapshot(
                 keep_annotations=patterns,
                 described=_described(manifests, anonymize=namespace.anonymize),
                 declared_kinds=[] if namespace.anonymize else [*map(declared_name, manifests.declared_kinds)],
+                release=pinned_release(namespace) or manifests.release,
             )
         )
 

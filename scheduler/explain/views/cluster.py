@@ -52,6 +52,7 @@ class Overview(View, frozen=True, kw_only=True):
     `counts` has the attempts since startup by result; `records` and `bytes` give the size of the record store.
     `kubernetes_version` is the kube-scheduler release that Berth reproduces, `cluster_version` the API server's.
     `version_warning` is set if their minor releases differ or the API server's could not be read.
+    `version_unsupported` is set if the API server is newer than every release that Berth knows.
     `volcano_scheduler` is the name of the Volcano profile, if there is one.
     """
 
@@ -70,4 +71,5 @@ class Overview(View, frozen=True, kw_only=True):
     recording: bool = True
     cluster_version: str = ""
     version_warning: str = ""
+    version_unsupported: bool = False
     volcano_scheduler: str = ""

@@ -10,6 +10,7 @@ from scheduler.api.objects import Node, Pod
 from scheduler.api.reservation import without_reservation
 from scheduler.api.resources import resource_of
 from scheduler.assembly.errors import ManifestError
+from scheduler.assembly.skew import ClusterVersion, unsupported_warning
 from scheduler.escaping import escape_line
 from scheduler.simulate.admission.apply import applied_over
 from scheduler.simulate.controllers.apply import apply_workload
@@ -31,9 +32,9 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
     from scheduler.api.kinds import Kind
-    from scheduler.assembly.skew import ClusterVersion
     from scheduler.simulate.snapshot.archive import About
     from scheduler.simulate.workloads import Workload
+    from scheduler.version import Release
 
 __all__ = ["CLUSTER", "RESERVATIONS_IGNORED", "Manifests"]
 
@@ -59,6 +60,7 @@ class Manifests:
     - `count`: the number of objects read so far.
     - `reserved`: the nodes that Berth had reserved, as they were read. `objects` has them without that taint.
     - `cluster_version`: the version of the live cluster that was read, if any.
+    - `release`: the Kubernetes release of the cluster or of the last snapshot that has one, or empty.
 
     An object replaces one of the same kind and name from an earlier input, and takes its position. Names must be unique
     within one input.
@@ -73,6 +75,7 @@ class Manifests:
         self.left_out: dict[str, str] = {}
         self.notes: list[str] = []
         self.cluster_version: ClusterVersion | None = None
+        self.release: Release = ()
         self.reserved: list[Node] = []
         self.findings: list[Finding] = []
         self.unsupported: Counter[str] = Counter()
@@ -108,6 +111,20 @@ class Manifests:
         self._current_places = {}
         self._input = source
         self._unknown.append((source, []))
+
+    def set_cluster_version(self, version: ClusterVersion) -> None:
+        """Record the version of the live cluster, and its warning."""
+        self.cluster_version = version
+        if version.warning:
+            self.notes.append(f"berth: warning: {version.warning}")
+        self.set_release(version.release)
+
+    def set_release(self, release: Release) -> None:
+        """Record the release of an input. One that Berth does not support is a finding."""
+        self.release = release
+        finding = Finding(FindingKind.NOT_SIMULATED, "", unsupported_warning(release))
+        if finding.message and finding not in self.findings:
+            self.findings.append(finding)
 
     def set_aside(self, place: str, value: dict[str, Any], *, trimmed: bool = False) -> None:
         """Store a document of a kind that is not built in, until the configuration is known.

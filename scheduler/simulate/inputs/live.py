@@ -35,6 +35,7 @@ if TYPE_CHECKING:
     from scheduler.api.meta import Model
     from scheduler.client.auth import Connection
     from scheduler.simulate.progress import Progress
+    from scheduler.version import Release
 
 _PAGE_SIZE: Final = 500
 _DEVICES: Final[tuple[kinds.Resource[Any], ...]] = tuple(map(kinds.resource_for_kind, DEVICE_KINDS))
@@ -125,11 +126,11 @@ async def read_cluster(
     *,
     finished_members: bool = False,
     creation: bool = False,
+    emulated: Release = (),
 ) -> Live:
     """List all objects that scheduling reads. Raises ManifestError if the cluster cannot be read."""
-    return await read_all(
-        await connect_to(kubeconfig, context), progress, finished_members=finished_members, creation=creation
-    )
+    connection = await connect_to(kubeconfig, context)
+    return await read_all(connection, progress, finished_members=finished_members, creation=creation, emulated=emulated)
 
 
 async def read_kinds(kubeconfig: str, context: str, declared: Sequence[Kind[Any]]) -> tuple[list[Model], list[str]]:
@@ -167,13 +168,18 @@ async def connect_to(kubeconfig: str, context: str) -> Connection:
 
 
 async def read_all(
-    connection: Connection, progress: Progress = unseen, *, finished_members: bool = False, creation: bool = False
+    connection: Connection,
+    progress: Progress = unseen,
+    *,
+    finished_members: bool = False,
+    creation: bool = False,
+    emulated: Release = (),
 ) -> Live:
     """List all objects that scheduling reads over a connection. Raises ManifestError if they cannot be read.
 
     Nodes and pods are required. Other kinds are skipped if the user has no permission to list them. `finished_members`
     adds the finished pods of PodGroups, which count towards their gangs. `creation` adds the workloads and the kinds
-    that admission reads.
+    that admission reads. `emulated` is the release that the version's warning assumes, if not the cluster's.
     """
     found: list[Model] = []
     workloads: list[Workload] | None = [] if creation else None
@@ -192,7 +198,7 @@ async def read_all(
                     forbidden[resource] = str(exc)
                 else:
                     raise ManifestError(f"cluster {connection.base_url}: {resource.plural}: {exc}") from exc
-        version = await read_version(session)
+        version = await read_version(session, emulated)
     if problems := [
         _permission_message(resource, forbidden[resource]) for resource in _REQUIRED if resource in forbidden
     ]:

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 from scheduler.api.decode import DecodeError
 from scheduler.api.meta import Model
 from scheduler.assembly.errors import ManifestError
+from scheduler.assembly.skew import parse_release
 from scheduler.simulate.findings import Finding, FindingKind
 from scheduler.simulate.inputs.described import unread_finding
 from scheduler.simulate.inputs.rejections import name_findings
@@ -15,6 +16,7 @@ from scheduler.simulate.snapshot.annotation_filter import has_plugin_packages
 from scheduler.simulate.snapshot.devices import DEVICE_KINDS
 from scheduler.simulate.workloads import Workload
 from scheduler.simulate.world import key_of
+from scheduler.version import BASE_RELEASE
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -36,6 +38,10 @@ def take_snapshot(found: Manifests, source: str, stream: BufferedReader, progres
     found.left_out.update(about.left_out)
     found.snapshots[source] = about
     _report_omissions(found, source, about)
+    if about.kubernetes_release:
+        found.set_release(parse_release(about.kubernetes_release))
+        if found.release != BASE_RELEASE:
+            found.notes.append(f"{source} is from Kubernetes {about.kubernetes_release}.")
     for place, item in items:
         if isinstance(item, DEVICE_KINDS) and not about.includes_devices:
             continue  # only its name was saved, and a claim without requests would fit everywhere

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, BinaryIO, Final, TypeGuard
+from typing import TYPE_CHECKING, Annotated, Any, BinaryIO, Final, TypeGuard
 
 import msgspec
 from msgspec.structs import replace
@@ -21,7 +21,7 @@ from scheduler.simulate.snapshot.devices import without_devices
 from scheduler.simulate.snapshot.packing import pack, unpack
 from scheduler.simulate.snapshot.trimming import Trimmer
 from scheduler.simulate.workloads import API_VERSIONS, Workload
-from scheduler.version import __version__
+from scheduler.version import Release, __version__, release_text
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -65,6 +65,8 @@ class About(msgspec.Struct, frozen=True, rename="camel"):
     """False for older snapshots, which lack do-not-evict annotations and emptyDir and hostPath volumes."""
     declared_kinds: tuple[str, ...] | None = None
     """The names of the non-standard kinds that were read, even if they had no objects. None for older snapshots."""
+    kubernetes_release: Annotated[str, msgspec.Meta(pattern=r"^(\d{1,9}\.\d{1,9})?\Z")] = ""
+    """The release of the cluster or of --emulated-version, such as "1.38". Empty if neither was known."""
 
 
 class _List(msgspec.Struct):
@@ -84,6 +86,7 @@ def write_snapshot(
     keep_annotations: Sequence[str] = (),
     described: DescribedInput | None = None,
     declared_kinds: Sequence[str] = (),
+    release: Release = (),
 ) -> tuple[About, Pseudonyms | None]:
     """Write a snapshot, and return its metadata and any pseudonyms. Raises ManifestError if it is too large.
 
@@ -126,6 +129,7 @@ def write_snapshot(
         includes_devices=True,
         includes_eviction_rules=True,
         declared_kinds=tuple(declared_kinds),
+        kubernetes_release=release_text(release),
         findings=tuple(findings),
         plugin_annotations=tuple(sorted(extra.kept)),
         omitted_annotations=len(extra.omitted),

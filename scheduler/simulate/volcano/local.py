@@ -21,6 +21,7 @@ from scheduler.simulate.volcano.inputs import check_objects, with_volcano_kinds
 from scheduler.simulate.volcano.simulation import VolcanoSimulation
 from scheduler.simulate.whatif.scale import make_missing_pods
 from scheduler.simulate.world import ChangeError, World
+from scheduler.version import Release, emulated_for
 from scheduler.volcano.model.task import job_key
 
 if TYPE_CHECKING:
@@ -35,14 +36,21 @@ class LocalInput:
     """The objects of files, or of the cluster of a kubeconfig and a context, or both. Methods raise ManifestError.
 
     `note` receives remarks on the input, such as kinds that were skipped. A cluster without files is explained as it
-    is now, with the reservations of other schedulers.
+    is now, with the reservations of other schedulers. `release` is `emulated`, or else the one that suits the input.
     """
 
-    def __init__(self, paths: Sequence[str], cluster: tuple[str, str] | None, note: Callable[[str], object]) -> None:
+    def __init__(
+        self,
+        paths: Sequence[str],
+        cluster: tuple[str, str] | None,
+        note: Callable[[str], object],
+        emulated: Release = (),
+    ) -> None:
         self._cluster, self._note = cluster, note
         self.manifests = manifests = Manifests()
         if cluster is not None:
-            live = asyncio.run(read_cluster(*cluster, finished_members=True, creation=bool(paths)))
+            live = asyncio.run(read_cluster(*cluster, finished_members=True, creation=bool(paths), emulated=emulated))
+            manifests.set_cluster_version(live.version)
             manifests.notes += live.notes
             for item in live.objects:
                 manifests.add("the cluster", item)
@@ -52,6 +60,7 @@ class LocalInput:
         read_manifests(paths, over=manifests)
         if cluster is not None and paths:
             add_described(manifests, *cluster)
+        self.release = emulated or emulated_for(manifests.release)
         self._reserved = [] if paths else manifests.reserved
         if self._reserved:
             manifests.notes.remove(RESERVATIONS_IGNORED)
@@ -128,9 +137,11 @@ def load_simulation(
     paths: Sequence[str] = (),
     cluster: tuple[str, str] | None = None,
     note: Callable[[str], object] = lambda _text: None,
+    emulated: Release = (),
 ) -> VolcanoSimulation:
     """Return a synced simulation that has run no session, but already has the pods of its Jobs. See `LocalInput`."""
-    found, gates = LocalInput(paths, cluster, note), FeatureGates()
+    found = LocalInput(paths, cluster, note, emulated)
+    gates = FeatureGates(release=found.release)
     world = found.world(with_volcano_kinds((), [conf]), name, [conf])
     build = partial(simulation_of, default_config(feature_gates=gates), gates, conf, name)
     return cast("VolcanoSimulation", found.prepared(build, world, name))
