@@ -35,9 +35,10 @@ def state(
     nodes: Iterable[NodeBuilder | Node] = (),
     pods: Iterable[PodBuilder | Pod] = (),
     namespaces: Mapping[str, Mapping[str, str]] | None = None,
+    release: tuple[int, int] = (1, 37),
 ) -> ClusterState:
     """A cluster with these nodes, these assigned pods, and namespaces with these labels."""
-    cluster = ClusterState()
+    cluster = ClusterState(release)
     for name, labels in (namespaces or {}).items():
         cluster.set_namespace(msgspec.convert({"metadata": {"name": name, "labels": labels}}, Namespace))
     for item in nodes:

@@ -44,3 +44,9 @@ def is_resize_infeasible(pod: Pod) -> bool:
     """
     condition = find_condition(pod, POD_RESIZE_PENDING)
     return condition is not None and condition.reason == "Infeasible"
+
+
+def is_resize_deferred(pod: Pod) -> bool:
+    """Return whether an in-place resize of the pod waits for room on its node (IsPodResizeDeferred)."""
+    condition = find_condition(pod, POD_RESIZE_PENDING)
+    return condition is not None and condition.reason == "Deferred"

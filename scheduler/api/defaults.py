@@ -15,6 +15,7 @@ import msgspec
 
 from scheduler.api.decode import DecodeError
 from scheduler.api.quantity import QuantityError, rounded_to_milli
+from scheduler.api.resource_names import LIMIT_ONLY
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -78,7 +79,8 @@ def _default_container(container: Json, path: str, *, host_network: bool) -> Non
     if isinstance(resources, dict) and isinstance(resources.get("limits"), dict):
         requests = _child(resources, "requests")
         for name, limit in resources["limits"].items():
-            requests.setdefault(name, limit)
+            if name not in LIMIT_ONLY:
+                requests.setdefault(name, limit)
     for _, port in _children(container, "ports"):
         _fill(port, protocol="TCP")
         if host_network and not port.get("hostPort"):

@@ -16,6 +16,8 @@ EPHEMERAL_STORAGE: Final = "ephemeral-storage"
 PODS: Final = "pods"
 PIDS: Final = "pids"
 SWAP: Final = "swap"
+LIMIT_ONLY: Final = frozenset({PIDS, SWAP})
+"""The resources of Kubernetes 1.38 that have limits but no requests, and that the scheduler does not count."""
 
 _HUGE_PAGES: Final = "hugepages-"
 _ATTACHABLE_VOLUMES: Final = "attachable-volumes-"

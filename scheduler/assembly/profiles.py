@@ -11,7 +11,13 @@ from msgspec.structs import replace
 from scheduler.assembly.declarations import prepare, watched_kinds
 from scheduler.assembly.extenders import build_extenders
 from scheduler.config.errors import ConfigError, plain
-from scheduler.config.plugins import check_common_queue_sort, enabled_names, expand
+from scheduler.config.plugins import (
+    DEFERRED_POD_SCHEDULING,
+    check_common_queue_sort,
+    enabled_names,
+    expand,
+    without_plugin,
+)
 from scheduler.framework.group_points import GROUP_POINTS
 from scheduler.framework.interface import POINTS, Plugin
 from scheduler.framework.runtime.boundary import guard
@@ -50,8 +56,10 @@ def build_profiles(
         handle.state.shapes.per_pod = True
     built = {}
     expanded = []
-    for index, profile in enumerate(config.profiles):
-        path = f"profiles[{index}]"
+    for index, given in enumerate(config.profiles):
+        path, profile = f"profiles[{index}]", given
+        if DEFERRED_POD_SCHEDULING not in registry:
+            profile = replace(given, plugins=without_plugin(given.plugins, DEFERRED_POD_SCHEDULING))
         plugins = _plugins(profile, path, registry, handle, source, former.get(profile.scheduler_name))
 
         def implements(name: str, point: str, plugins: Mapping[str, Plugin] = plugins) -> bool:

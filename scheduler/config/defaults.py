@@ -41,6 +41,9 @@ def set_defaults(
     contention = config.enable_contention_profiling
     if given.get("enableContentionProfiling") is None:
         contention = config.enable_profiling
+    placements = config.percentage_of_placements_to_score
+    if placements is None and gates.release >= (1, 38) and gates.enabled("TopologyAwareWorkloadScheduling"):
+        placements = 0
     ignored = ignored_by_scheduler(config)
     return replace(
         config,
@@ -54,6 +57,7 @@ def set_defaults(
         leader_election=_default_leader_election(config.leader_election),
         client_connection=_default_client_connection(config.client_connection),
         enable_contention_profiling=contention,
+        percentage_of_placements_to_score=placements,
     )
 
 

@@ -14,6 +14,7 @@ from scheduler.config.document import parse_document
 from scheduler.config.errors import ConfigError, FieldError, closest, invalid, plain
 from scheduler.config.plugins import (
     ALL,
+    DEFERRED_POD_SCHEDULING,
     IN_TREE_PLUGINS,
     MULTI_POINT,
     default_plugins,
@@ -59,7 +60,7 @@ def load_config(
         raise ConfigError(source, type_errors)
     errors: list[FieldError] = []
     decoded = decode_struct(KubeSchedulerConfiguration, dict(given), path="", errors=errors)
-    errors += _plugin_name_errors(decoded.profiles, known_plugins)
+    errors += _plugin_name_errors(decoded.profiles, {*known_plugins, DEFERRED_POD_SCHEDULING})
     if isinstance(known_plugins, Mapping):
         registry = _with_registered_args(registry, known_plugins, decoded.profiles, feature_gates, errors)
     profiles = tuple(

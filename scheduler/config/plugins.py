@@ -19,6 +19,8 @@ if TYPE_CHECKING:
 
 MULTI_POINT: Final = "multiPoint"
 ALL: Final = "*"
+DEFERRED_POD_SCHEDULING: Final = "DeferredPodScheduling"
+"""A default plugin of 1.38 that Berth does not have. A configuration may name it, without effect."""
 
 #: Plugins that kube-scheduler v1.37.2 has, whatever the gates say (framework/plugins/names/names.go).
 IN_TREE_PLUGINS: Final = frozenset(
@@ -67,6 +69,7 @@ EXTENSION_POINTS: Final[Mapping[str, tuple[str, str]]] = {
     "placementGenerate": ("placement_generate", "PlacementGeneratePlugin"),
     "placementScore": ("placement_score", "PlacementScorePlugin"),
     "podGroupPostFilter": ("pod_group_post_filter", "PodGroupPostFilterPlugin"),
+    "placementFeasible": ("placement_feasible", "PlacementFeasiblePlugin"),
 }
 
 _MAX_TOTAL_SCORE: Final = 2**63 - 1
@@ -115,7 +118,7 @@ def default_plugins(gates: FeatureGates) -> Plugins:
     if gates.enabled("NodeDeclaredFeatures"):
         enabled.append(Plugin(name="NodeDeclaredFeatures"))
     if gates.enabled("InPlacePodVerticalScalingSchedulerPreemption"):
-        insert_before("NodeResourcesFit", Plugin(name="DeferredPodScheduling"))
+        insert_before("NodeResourcesFit", Plugin(name=DEFERRED_POD_SCHEDULING))
     if gates.enabled("DynamicResourceAllocation"):
         # Its PostFilter frees an idle claim, which is to be tried before pods are evicted.
         insert_before("DefaultPreemption", Plugin(name="DynamicResources", weight=2))
@@ -123,15 +126,33 @@ def default_plugins(gates: FeatureGates) -> Plugins:
         enabled.append(Plugin(name="GangScheduling"))
     if gates.enabled("TopologyAwareWorkloadScheduling"):
         enabled += [Plugin(name="TopologyPlacementGenerator"), Plugin(name="PodGroupPodsCount", weight=1)]
-    return Plugins(multi_point=PluginSet(enabled=tuple(enabled)))
+    multi_point = PluginSet(enabled=tuple(enabled))
+    if gates.release < (1, 38):
+        return Plugins(multi_point=multi_point)
+    not_reserving = () if gates.enabled("GenericWorkload") else (Plugin(name="DefaultPreemption"),)
+    return Plugins(multi_point=multi_point, reserve=PluginSet(disabled=not_reserving), placement_feasible=PluginSet())
 
 
 def merge_plugins(default: Plugins, custom: Plugins) -> Plugins:
     """`default` with the sets of `custom` merged in, point by point."""
+    pairs = {field: (getattr(default, field), getattr(custom, field)) for field in Plugins.__struct_fields__}
     return Plugins(
         **{
-            field: merge_plugin_set(getattr(default, field), getattr(custom, field))
-            for field in Plugins.__struct_fields__
+            field: merge_plugin_set(first or PluginSet(), second or PluginSet())
+            for field, (first, second) in pairs.items()
+            if first is not None or second is not None
+        }
+    )
+
+
+def without_plugin(plugins: Plugins, name: str) -> Plugins:
+    """Return `plugins` with `name` enabled nowhere."""
+    sets = ((field, getattr(plugins, field)) for field in Plugins.__struct_fields__)
+    return Plugins(
+        **{
+            field: PluginSet(enabled=tuple(one for one in found.enabled if one.name != name), disabled=found.disabled)
+            for field, found in sets
+            if found is not None
         }
     )
 
@@ -164,7 +185,8 @@ def plugin_sets(plugins: Plugins) -> Iterable[tuple[str, PluginSet]]:
     """All sets with their JSON names, multiPoint first."""
     yield MULTI_POINT, plugins.multi_point
     for point, (field, _) in EXTENSION_POINTS.items():
-        yield point, getattr(plugins, field)
+        if (found := getattr(plugins, field)) is not None:
+            yield point, found
 
 
 def enabled_names(plugins: Plugins) -> set[str]:
@@ -186,6 +208,8 @@ def expand(plugins: Plugins, implements: Implements, *, scheduler_name: str = ""
     errors: list[FieldError] = []
     points: dict[str, tuple[str, ...]] = {}
     for point, (field, interface) in EXTENSION_POINTS.items():
+        if getattr(plugins, field) is None:
+            continue
         at = f"{path}.plugins.{point}" if path else f"plugins.{point}"
         listed = _listed(getattr(plugins, field), point, interface, implements, at, errors)
         points[point] = _with_multi_point(plugins, field, point, interface, implements, listed, at, errors)

@@ -43,6 +43,7 @@ from scheduler.config.types import (
     ExtenderTLSConfig,
     KubeSchedulerConfiguration,
     PluginConfig,
+    Plugins,
     PluginSet,
     Profile,
 )
@@ -54,6 +55,7 @@ if TYPE_CHECKING:
 #: Structs that aren't listed are written whole.
 _ALWAYS: Mapping[type, frozenset[str]] = {
     Profile: frozenset({"schedulerName", "plugins"}),
+    Plugins: frozenset(),
     PluginSet: frozenset(),
     Extender: frozenset({"urlPrefix", "httpTimeout"}),
     ExtenderManagedResource: frozenset({"name"}),
@@ -98,6 +100,8 @@ def to_json_value(config: KubeSchedulerConfiguration) -> dict[str, Any]:
     profiles = tuple(_effective(profile) for profile in config.profiles)
     written = _struct(msgspec.structs.replace(config, profiles=profiles))
     written["clientConnection"]["qps"] = _float32(config.client_connection.qps)
+    if config.percentage_of_placements_to_score is None:
+        del written["percentageOfPlacementsToScore"]
     return {key: value for key, value in written.items() if value or key not in _CONFIG_OMITTED_WHEN_EMPTY}
 
 

@@ -74,6 +74,8 @@ class Plugins(Model, frozen=True, kw_only=True):
     placement_generate: PluginSet = PluginSet()
     placement_score: PluginSet = PluginSet()
     pod_group_post_filter: PluginSet = PluginSet()
+    placement_feasible: PluginSet | None = None
+    """None before Kubernetes 1.38, unless it is given: every enabled plugin that implements it then runs."""
 
 
 class PluginConfig(Model, frozen=True, kw_only=True, gc=True):
@@ -90,6 +92,7 @@ class Profile(Model, frozen=True, kw_only=True, gc=True):
     percentage_of_nodes_to_score: Int32 | None = None
     plugins: Plugins = Plugins()
     plugin_config: tuple[PluginConfig, ...] = ()
+    percentage_of_placements_to_score: Int32 | None = None
 
     def args(self, plugin: str) -> PluginArgs | Any:
         """Return the arguments of `plugin`, or None if the profile has none for it."""
@@ -149,3 +152,4 @@ class KubeSchedulerConfiguration(Model, frozen=True, kw_only=True, gc=True):
     profiles: tuple[Profile, ...] = ()
     extenders: tuple[Extender, ...] = ()
     delay_cache_until_active: bool = False
+    percentage_of_placements_to_score: Int32 | None = None

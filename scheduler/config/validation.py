@@ -44,6 +44,7 @@ def validate(config: KubeSchedulerConfiguration, gates: FeatureGates) -> list[Fi
         errors.append(invalid("parallelism", config.parallelism, detail))
     errors += _profiles_errors(config.profiles, gates)
     errors += _percentage_errors("percentageOfNodesToScore", config.percentage_of_nodes_to_score)
+    errors += _percentage_errors("percentageOfPlacementsToScore", config.percentage_of_placements_to_score)
     initial, longest = config.pod_initial_backoff_seconds, config.pod_max_backoff_seconds
     if initial <= 0:
         errors.append(invalid("podInitialBackoffSeconds", initial, "must be greater than 0"))
@@ -101,6 +102,7 @@ def _profiles_errors(profiles: Sequence[Profile], gates: FeatureGates) -> list[F
         if not profile.scheduler_name:
             errors.append(required(f"{path}.schedulerName"))
         errors += _percentage_errors(f"{path}.percentageOfNodesToScore", profile.percentage_of_nodes_to_score)
+        errors += _percentage_errors(f"{path}.percentageOfPlacementsToScore", profile.percentage_of_placements_to_score)
         errors += _removed_plugin_errors(profile, path)
         errors += _plugin_config_errors(profile, path, gates)
         if profile.scheduler_name in seen:

@@ -21,6 +21,7 @@ from scheduler.cycle.cluster_events import (
     node_events,
     pod_events,
 )
+from scheduler.cycle.deferred_resizes import GATE as RESIZE_PREEMPTION
 from scheduler.cycle.isolation import ObjectErrors, node_placeholder, pod_placeholder
 from scheduler.framework.events import ActionType, ClusterEvent, EventResource
 
@@ -52,6 +53,7 @@ class EventHandlers:
         """Called with each pod that is new on its node, or no longer only assumed there."""
         self.errors = ObjectErrors(scheduler)
         self._queue.plugin_errors.on_error = self.errors.plugin_failed
+        self._warns_of_resizes = scheduler.handle is not None and scheduler.handle.feature_enabled(RESIZE_PREEMPTION)
 
     # nodes
 
@@ -112,6 +114,8 @@ class EventHandlers:
             self._pod_gone(pod.uid)
         elif pod.node_name:
             self._assigned(pod)
+            if self._warns_of_resizes and pod.scheduler_name in self._responsible:
+                self.errors.resizes.set(new, pod)
         elif pod.scheduler_name in self._responsible:
             self._unassigned(pod)
         elif pod.terminating and self._state.is_assumed(pod.uid):
@@ -206,6 +210,7 @@ class EventHandlers:
                 self._nomination_gone(unscheduled)
             self._observe_duration(UNSCHEDULED_POD_DELETE, start)
             return
+        self.errors.resizes.remove(uid)
         old = self._state.remove_pod(uid)
         if old is not None:
             self._queue.move_all(ASSIGNED_POD_DELETE, old, None)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+import time
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any, Final
 
@@ -11,6 +12,7 @@ from msgspec.structs import replace
 from scheduler.api.node import NodeStatus
 from scheduler.api.objects import Node, ObjectReference, Pod, PodSpec
 from scheduler.api.resources import resource_of
+from scheduler.cycle.deferred_resizes import DeferredResizes
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -34,6 +36,7 @@ class ObjectErrors:
         self._repeats = 0
         self.raise_as: Callable[[str], Exception] | None = None
         """If set, `report` raises this instead. For simulations, whose results would be wrong without the object."""
+        self.resizes = DeferredResizes(self._warn_pod, time.monotonic)
 
     def report(self, item: Any, exc: Exception, consequence: str) -> None:
         """Count a version of an object that cannot be read. Log it and record an event unless the error is the same."""
@@ -59,6 +62,7 @@ class ObjectErrors:
     def repeat_events(self) -> None:
         """Record the events of isolated objects and gated pods again. A new leader calls this: a standby sends none."""
         self._repeats += 1
+        self.resizes.repeat_events()
         for reference, note in self._isolated.values():
             self._warn(reference, "UnreadableObject", note)
         for entry in self._scheduler.queue.pending()["gated"]:
@@ -67,7 +71,10 @@ class ObjectErrors:
 
     def plugin_failed(self, pod: PodInfo, message: str) -> None:
         """Record an event for a pod on which a queue plugin raised an exception."""
-        self._warn(pod.reference, "PluginError", message, pod.scheduler_name)
+        self._warn_pod(pod, "PluginError", message)
+
+    def _warn_pod(self, pod: PodInfo, reason: str, note: str) -> None:
+        self._warn(pod.reference, reason, note, pod.scheduler_name)
 
     def _warn(self, reference: ObjectReference, reason: str, note: str, profile: str = "") -> None:
         recorders = self._scheduler.recorders

@@ -113,5 +113,6 @@ GROUP_POINTS: dict[str, type[Plugin]] = {
     "placementGenerate": PlacementGeneratePlugin,
     "placementScore": PlacementScorePlugin,
     "podGroupPostFilter": PodGroupPostFilterPlugin,
+    "placementFeasible": PlacementFeasiblePlugin,
 }
 """These extension points by their names in KubeSchedulerConfiguration."""

@@ -19,6 +19,7 @@ from scheduler.framework.group_points import GroupPostFilterResult
 from scheduler.framework.names import GANG_SCHEDULING
 from scheduler.framework.pod_groups import PodGroups
 from scheduler.framework.status import Code, PluginError, Status, error, unschedulable
+from scheduler.gangs.agreement import disagreement
 from scheduler.gangs.binding import PodGroupBinding
 from scheduler.gangs.search import UNSCHEDULABLE, GroupSearch, Result
 from scheduler.gangs.status import SCHEDULED, StatusWriter
@@ -42,7 +43,7 @@ if TYPE_CHECKING:
 log = logging.getLogger(__name__)
 
 _BY_GROUP: Final = frozenset({GANG_SCHEDULING})
-_ALL_PODS: Final = "all pods in a single pod group should have the same"
+_GROUP_ERROR: Final = "PodGroupError"
 
 
 class PodGroupCycle(GroupScheduler):
@@ -116,9 +117,13 @@ class PodGroupCycle(GroupScheduler):
         profile, failed = scheduler.profiles[entries[0].pod.scheduler_name], True
         try:
             try:
-                group = self._validated(entries)
+                group = self._group_of(entries)
             except PluginError as exc:
-                self._fail_early(queued, entries, str(exc))
+                self._fail_early(queued, entries, str(exc), outcome.SCHEDULER_ERROR)
+                return
+            if problem := self._disagreement(group, entries):
+                reason = _GROUP_ERROR if self._state.release >= (1, 38) else outcome.SCHEDULER_ERROR
+                self._fail_early(queued, entries, problem, reason)
                 return
             entries = [entry for entry in entries if not scheduler.skip(profile, entry.pod)]
             result = self._attempt(profile, group, entries, start) if entries else ""
@@ -131,21 +136,23 @@ class PodGroupCycle(GroupScheduler):
         if scheduler.lock.held:
             scheduler.lock.release()
 
-    def _validated(self, entries: Sequence[QueuedPod]) -> PodGroup:
-        """Return the members' PodGroup. Raises PluginError if it is missing, or if the members disagree."""
+    def _group_of(self, entries: Sequence[QueuedPod]) -> PodGroup:
+        """Return the members' PodGroup. Raises PluginError if it is missing."""
         first = entries[0].pod
         group = self._groups.get(first.group_key)
         if group is None:
             raise PluginError(f"pod group {first.namespace}/{first.group} not found")
-        if problem := disagreement(group, [*(entry.pod for entry in entries), *self._groups.scheduled(group.key)]):
-            raise PluginError(problem)
         return group
 
-    def _fail_early(self, queued: QueuedGroup, entries: Sequence[QueuedPod], message: str) -> None:
+    def _disagreement(self, group: PodGroup, entries: Sequence[QueuedPod]) -> str:
+        pods = [*(entry.pod for entry in entries), *self._groups.scheduled(group.key)]
+        return disagreement(group, pods, self._state.release)
+
+    def _fail_early(self, queued: QueuedGroup, entries: Sequence[QueuedPod], message: str, reason: str) -> None:
         for entry in entries:
             self._fail(entry, None, outcome.error(message))
         if (group := self._groups.last_known(queued.key)) is not None:
-            self._status.set(group, outcome.SCHEDULER_ERROR, message)
+            self._status.set(group, reason, message)
 
     def _attempt(self, profile: Profile, group: PodGroup, entries: Sequence[QueuedPod], start: float) -> str:
         """Search, then bind or report. Return the result for the metrics."""
@@ -286,22 +293,5 @@ class PodGroupCycle(GroupScheduler):
         scheduler.failures.handle(profile, entry, failure, time.perf_counter() - (tried.seconds if tried else 0.0))
 
 
-def disagreement(group: PodGroup, pods: Sequence[PodInfo]) -> str:
-    """Return how the members differ from each other or from their group in a way that fails an attempt, or ""."""
-    first = pods[0]
-    for pod in pods:
-        if pod.scheduler_name != first.scheduler_name:
-            return f'{_ALL_PODS} .spec.schedulerName set, got: "{pod.scheduler_name}" and "{first.scheduler_name}"'
-        if pod.priority != group.priority:
-            return f"{_ALL_PODS} priority as the pod group's priority, got {pod.priority} and {group.priority}"
-        if _policy(pod) != _policy(first):
-            return f"{_ALL_PODS} preemption policy, got {_policy(pod)} and {_policy(first)}"
-    return ""
-
-
 def _paired(entries: Sequence[QueuedPod], tried: Sequence[Tried]) -> list[tuple[QueuedPod, Tried | None]]:
     return [(entry, tried[index] if index < len(tried) else None) for index, entry in enumerate(entries)]
-
-
-def _policy(pod: PodInfo) -> str:
-    return pod.preemption_policy or "PreemptLowerPriority"

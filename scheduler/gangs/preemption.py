@@ -18,6 +18,7 @@ from scheduler.framework.interface import Eviction
 from scheduler.framework.pod_groups import PodGroups
 from scheduler.framework.runtime.filtering import competing_nominations, try_row
 from scheduler.framework.status import Code, PluginError, Status, error, unresolvable, unschedulable
+from scheduler.gangs.agreement import never_preempts
 from scheduler.gangs.time_limits import LAST_SLICE, Deadline, OutOfTimeError, Progress, UnfinishedChoices
 from scheduler.gangs.victims import reprieve, units_below, without
 from scheduler.metrics.pod_groups import group_metrics
@@ -29,7 +30,7 @@ from scheduler.plugins.defaultpreemption.executor import Executor
 from scheduler.plugins.defaultpreemption.outcomes import Tried
 from scheduler.plugins.defaultpreemption.plugin import DefaultPreemption
 from scheduler.plugins.defaultpreemption.preview import PreemptionPreview
-from scheduler.plugins.defaultpreemption.victims import NO_VICTIMS
+from scheduler.plugins.defaultpreemption.victims import NO_VICTIMS, no_victim_needed
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Sequence
@@ -103,7 +104,7 @@ class _UnitDryRun(DryRun):
                 return status
             victims = reprieve(units, self._budgets, trial, lambda _unit: rejection() is None)
         if not victims.pods:
-            return error(messages.no_victim_needed(node))
+            return no_victim_needed(node, state.release)
         return Eviction(node, victims.pods, victims.violations)
 
 
@@ -167,7 +168,7 @@ class GroupPreemption(DefaultPreemption, PodGroupPostFilterPlugin):
 
         Raises PluginError if that takes too long.
         """
-        if any(pod.preemption_policy == "Never" for pod in failed.pods):
+        if never_preempts(failed.group, failed.pods):
             return None
         found = self._select(failed, None, LAST_SLICE)
         if isinstance(found, Progress):
@@ -176,7 +177,7 @@ class GroupPreemption(DefaultPreemption, PodGroupPostFilterPlugin):
 
     def _preempt_for(self, failed: FailedGroup) -> GroupPostFilterResult:
         group, nominated = failed.group, failed.nominated
-        if any(pod.preemption_policy == "Never" for pod in failed.pods):
+        if never_preempts(failed.group, failed.pods):
             return GroupPostFilterResult(unschedulable(NEVER))
         residents = (pod for node in set(nominated.values()) for pod in self._state.pods.on_node(node))
         leaving = [pod for pod in residents if pod.terminating and pod.preempted]

@@ -174,10 +174,13 @@ class GroupSearch:
         return generators[0].generate_placements(self.group) if generators else [_EVERYWHERE]
 
     def _choose(self, placements: Sequence[Placement], results: Sequence[Result]) -> int:
-        """Return the index of a feasible placement with the highest score, or 0 if none is feasible."""
+        """Return the index of the nominated or else a best feasible placement, or 0 if none is feasible."""
         feasible = [index for index, result in enumerate(results) if result.status is None]
         if len(feasible) < 2:
             return feasible[0] if feasible else 0
+        nominated = self._nominated(placements)
+        if nominated in feasible and results[nominated].assignments:
+            return nominated
         proposals = [Proposal(placements[index], results[index].assignments) for index in feasible]
         totals = dict.fromkeys(feasible, 0)
         for plugin, weight in self._profile.placement_score:
@@ -185,6 +188,16 @@ class GroupSearch:
                 totals[index] += weight * score
         best = max(totals.values())
         return self._random.choice([index for index, total in totals.items() if total == best])
+
+    def _nominated(self, placements: Sequence[Placement]) -> int:
+        """Return the index of the only placement with all the members' nominated nodes, which 1.38 prefers, or -1."""
+        state = self._scheduler.state
+        names = {entry.pod.nominated_node_name for entry in self._entries} - {""}
+        if state.release < (1, 38) or not names or any(name not in state.nodes for name in names):
+            return -1
+        rows = [state.nodes.rows[name] for name in names]
+        found = [index for index, one in enumerate(placements) if one.nodes is None or one.nodes[rows].all()]
+        return found[0] if len(found) == 1 else -1
 
     def _in(self, placement: Placement, *, record: bool, seed: int | None = None) -> Result:
         """Place the members in order, until all were tried or the group cannot succeed."""

@@ -29,6 +29,8 @@ class TopologyPlacementGenerator(PlacementGeneratePlugin):
     def __init__(self, handle: Handle) -> None:
         self._nodes = handle.state.nodes
         self._groups = PodGroups(handle.state)
+        self._skips_empty = handle.state.release >= (1, 38)
+        """Whether a label with an empty value names no domain."""
 
     def generate_placements(self, group: PodGroup) -> Sequence[Placement]:
         """Return a placement for each domain, by name; only the domain of the scheduled members if there are any."""
@@ -38,7 +40,8 @@ class TopologyPlacementGenerator(PlacementGeneratePlugin):
         column = self._nodes.labels(group.topology_key)
         ids = column.ids[: self._nodes.size]
         domains = sorted((str(column.values[id_]), id_) for id_ in np.unique(ids).tolist() if id_ != ABSENT)
-        return [Placement(name, ids == id_) for name, id_ in domains if required in (None, name)]
+        named = (domain for domain in domains if domain[0] or not self._skips_empty)
+        return [Placement(name, ids == id_) for name, id_ in named if required in (None, name)]
 
     def _occupied_domain(self, group: PodGroup) -> str | None:
         occupied = None
@@ -48,8 +51,11 @@ class TopologyPlacementGenerator(PlacementGeneratePlugin):
                 problem = f'getting node for pod {pod.key}: nodeinfo not found for node name "{pod.node_name}"'
             elif (domain := self._nodes.node(row).metadata.labels.get(group.topology_key)) is None:
                 problem = f"no topology domain found for pod {pod.key}"
+            elif not domain and self._skips_empty:
+                problem = f"empty topology domain found for pod {pod.key}"
             elif occupied not in (None, domain):
-                problem = f"more than 1 domain found for pod group: {occupied}, {domain}"
+                both = f'"{occupied}", "{domain}"' if self._skips_empty else f"{occupied}, {domain}"
+                problem = f"more than 1 domain found for pod group: {both}"
             else:
                 occupied = domain
                 continue

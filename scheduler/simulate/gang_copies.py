@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 from msgspec.structs import replace
 
 from scheduler.api.objects import PodStatus, PriorityClass
+from scheduler.api.type_names import KUBERNETES_GANGS
 from scheduler.simulate.admission import admitted
 from scheduler.simulate.admission.create import try_create
 from scheduler.simulate.admission.errors import Rejection
@@ -64,7 +65,10 @@ class GangCopies:
                 "name": name,
                 "annotations": self._group["metadata"].get("annotations", {}),
             }
-            group = GROUP_KINDS[self._api_group].stored({"metadata": meta, "spec": self._group.get("spec") or {}})
+            spec = self._group.get("spec") or {}
+            if self._api_group == KUBERNETES_GANGS:
+                spec = {**spec, "preemptionPolicy": "Never"}  # as its members have
+            group = GROUP_KINDS[self._api_group].stored({"metadata": meta, "spec": spec})
             world.put(admitted([*classes, group])[-1])
             results = list(as_copies(world, self._members(world, name, suffix)))
             rejection = next((one for one in results if isinstance(one, Rejection)), None)

@@ -65,8 +65,9 @@ class GangRig(Rig):
         writer: Callable[[MemoryCluster], Any] = MemoryWriter,
         plugins: Mapping[str, Any] | None = None,
         checked: bool = True,
+        release: tuple[int, int] = (1, 37),
     ) -> None:
-        gates = FeatureGates({"GenericWorkload": True, "TopologyAwareWorkloadScheduling": topology})
+        gates = FeatureGates({"GenericWorkload": True, "TopologyAwareWorkloadScheduling": topology}, release)
         self.cluster, self.clock, self.records = MemoryCluster(), Clock(), RecordStore()
         self.writer = writer(self.cluster)
         registry = {**IN_TREE, **(plugins or {})}

@@ -18,6 +18,10 @@ USER_NAMESPACE = "UserNamespacesHostNetworkSupport"
 MOUNTS = "VolumeBindMountOptions"
 RULES = [{"action": "RestartAllContainers"}]
 OPTIONS = [{"name": "data", "bindMountOptions": ["noexec"]}]
+CGROUP = {"cgroupOptions": {"mountMode": "ReadOnly"}}
+OCI = {"seccompProfile": {"type": "OCI", "oci": {"ref": "example.com/profile"}}}
+USUAL = {"seccompProfile": {"type": "RuntimeDefault"}, "runAsNonRoot": True, "cgroupOptions": {}}
+TOKEN = {"serviceAccountToken": {"path": "token"}}
 HOST = pod("p").set("spec.hostNetwork", True)
 
 
@@ -29,10 +33,27 @@ HOST = pod("p").set("spec.hostNetwork", True)
         (HOST.set("spec.hostUsers", False), USER_NAMESPACE),
         (pod("p").container(volumeMounts=OPTIONS), MOUNTS),
         (pod("p").init_container(volumeMounts=OPTIONS), MOUNTS),
+        (pod("p").set("spec.ephemeralContainers", [{"volumeMounts": OPTIONS}]), MOUNTS),
+        (pod("p").set("spec.podNetwork", "Isolated"), "NetworkIsolatedPods"),
+        (pod("p").container(hostCgroupNamespace=False), "CgroupNamespacesSupport"),
+        (pod("p").init_container(hostCgroupNamespace=True), "CgroupNamespacesSupport"),
+        (pod("p").container(securityContext=CGROUP), "CgroupOptions"),
+        (pod("p").init_container(securityContext=CGROUP), "CgroupOptions"),
+        (pod("p").set("spec.ephemeralContainers", [{"securityContext": CGROUP}]), "CgroupOptions"),
+        (pod("p").set("spec.securityContext", OCI), "SecurityProfileOCI"),
+        (pod("p").container(securityContext=OCI), "SecurityProfileOCI"),
+        (pod("p").set("spec.ephemeralContainers", [{"securityContext": OCI}]), "SecurityProfileOCI"),
+        (pod("p").set("spec.resources", {"limits": {"pids": "256"}}), "PerPodPIDLimit"),
+        (
+            pod("p").volume("v", projected={"sources": [TOKEN, {"podCertificate": {"keyType": "MLDSA65"}}]}),
+            "PodCertificateMLDSA",
+        ),
     ],
 )
 def test_a_pod_goes_where_the_feature_that_it_needs_is_declared(incoming, feature):
     cluster = state([node("with").features(feature, "Unknown"), node("without").features("Unknown")])
+    plain = cycle_of(cluster, pod("p"))  # must not lend its shape
+    assert PLUGIN.pre_filter(plain) is SKIP
     assert verdicts(PLUGIN, cycle_of(cluster, incoming)) == {"with": None, "without": REFUSED}
 
 
@@ -50,6 +71,19 @@ def test_a_pod_goes_where_the_feature_that_it_needs_is_declared(incoming, featur
 )
 def test_a_pod_that_needs_nothing_is_skipped(incoming):
     assert PLUGIN.pre_filter(cycle_of(state([node("n")]), incoming)) is SKIP
+
+
+def test_the_usual_values_of_the_newer_fields_need_nothing():
+    usual = pod("p").set("spec.podNetwork", "Default").set("spec.securityContext", USUAL)
+    usual = usual.container(securityContext=USUAL).set("spec.resources", {"limits": {"swap": "1Gi"}})
+    usual = usual.volume("v", projected={"sources": [TOKEN, {"podCertificate": {"keyType": "ED25519"}}]})
+    assert PLUGIN.pre_filter(cycle_of(state([node("n")]), usual)) is SKIP
+
+
+def test_the_usual_security_contexts_and_token_volumes_are_not_kept():
+    usual = pod("p").set("spec.securityContext", USUAL).container(securityContext=USUAL)
+    spec = usual.volume("kube-api-access-x", projected={"sources": [TOKEN]}).build().spec
+    assert (spec.security_context, spec.containers[-1].security_context, spec.volumes[0].projected) == (None,) * 3
 
 
 def test_all_needed_features_must_be_declared():

@@ -84,6 +84,8 @@ class Profile:
         self.bind = at("bind", BindPlugin)
         self.post_bind = at("postBind", PostBindPlugin)
         self.placement_feasible = [p for p in self.plugins.values() if isinstance(p, PlacementFeasiblePlugin)]
+        if "placementFeasible" in points:  # configurable from Kubernetes 1.38
+            self.placement_feasible = at("placementFeasible", PlacementFeasiblePlugin)
         self.placement_generate = at("placementGenerate", PlacementGeneratePlugin)
         self.placement_score: list[tuple[PlacementScorePlugin, int]] = [
             (plugin, (placement_weights or {}).get(plugin.name, 1))

@@ -12,6 +12,8 @@ from scheduler.cache.shapes import PinnedShape
 from scheduler.cycle.group.transaction import Workspace
 from scheduler.explain.groups import GangExplainer, gang_explainers
 from scheduler.framework.explain.removal import is_of_node
+from scheduler.framework.pod_groups import PodGroups
+from scheduler.gangs.agreement import never_preempts
 from scheduler.gangs.explain.dry_run import DryProfiles, DryRun, Trial
 from scheduler.gangs.explain.misfit import occupy
 from scheduler.queue.plugin_errors import PluginErrors, guarded_sort_key
@@ -110,7 +112,9 @@ class Competitors:
         return [pod for pod in pods if pod.priority >= priority]
 
     def _preempts(self, pod: PodInfo) -> bool:
-        return pod.preemption_policy != "Never" and bool(self.profiles.of(pod).post_filter)
+        group = PodGroups(self._scheduler.state).last_known(pod.group_key) if pod.group else None
+        never = pod.preemption_policy == "Never" or (group is not None and never_preempts(group, ()))
+        return not never and bool(self.profiles.of(pod).post_filter)
 
     def _foreign(self) -> Iterator[PodInfo]:
         """Yield stand-ins for the unschedulable pods of other schedulers, if this one follows them."""

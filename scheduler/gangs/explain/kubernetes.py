@@ -9,10 +9,11 @@ from msgspec.structs import replace
 from scheduler.api.meta import ObjectMeta
 from scheduler.api.pod_groups import POD_GROUPS, GangPolicy, PodGroup, PodGroupSpec, SchedulingPolicy
 from scheduler.explain.views import Blocker
+from scheduler.framework.explain.suggestion import Suggestion
 from scheduler.framework.explain.wording import count
 from scheduler.framework.pod_groups import PodGroups
 from scheduler.framework.status import Code, PluginError, unschedulable
-from scheduler.gangs.cycle import disagreement
+from scheduler.gangs.agreement import disagreement
 from scheduler.gangs.explain.changes import Candidate, Change, patch_group, with_spec
 from scheduler.gangs.explain.dry_run import Trial
 from scheduler.gangs.explain.outcome import QueuedGang
@@ -113,7 +114,8 @@ class KubernetesExplainer(QueuedExplainer):
         yield from too_few_members(gang, len(gang.placed) + len(gang.pending))
         if gated := sum(bool(pod.gates) for pod in gang.pending):
             yield Blocker(sentence=f"scheduling gates on {count(gated, 'member')} hold the whole group", limit="gates")
-        if gang.pending and (problem := disagreement(gang.group, [*gang.pending, *gang.placed])):
+        members = [*gang.pending, *gang.placed]
+        if gang.pending and (problem := disagreement(gang.group, members, self._state.release)):
             yield Blocker(sentence=problem, limit="mismatch")
 
     def _place(self, gang: QueuedGang, dry: DryRun, near: Collection[str]) -> tuple[list[Trial], Sequence[Blocker]]:
@@ -148,7 +150,7 @@ class KubernetesExplainer(QueuedExplainer):
         return []
 
     def group_candidates(self, gang: QueuedGang) -> Iterator[Candidate]:
-        """Propose creating the PodGroup, lowering its minCount, and dropping its topology constraint."""
+        """Propose creating the PodGroup, lowering its minCount, dropping its topology constraint, and preempting."""
         if (group := gang.group) is None:
             size, (namespace, _, name) = len(gang.pending) + len(gang.placed), gang.key.partition("/")
             spec = PodGroupSpec(scheduling_policy=_policy(size))
@@ -179,6 +181,17 @@ class KubernetesExplainer(QueuedExplainer):
             text = f"recreating the PodGroup without its topology constraint on {gang.topology_key}"
             change = Change(text, {"topologyKey": gang.topology_key}, with_spec(scheduling_constraints=None))
             yield Candidate.fixed("dropTopology", change)
+        if group.spec.preemption_policy == "Never" and gang.pending:
+            yield Candidate.fixed("allowPreemption", _allow_preemption(gang.pending))
+
+
+def _allow_preemption(pending: Sequence[PodInfo]) -> Change:
+    """Return the change of the group's policy and its members'. Both are immutable, and come from a PriorityClass."""
+    policy = "PreemptLowerPriority"
+    text = f"recreating the PodGroup and its members with a PriorityClass that has preemptionPolicy: {policy}"
+    details, edit = {"preemptionPolicy": policy}, with_spec(preemption_policy=policy)
+    of_members = Suggestion(kind="preemptionPolicy", details=details, what=lambda _: text, pod=edit)
+    return Change(text, details, edit, cluster=[of_members], members=frozenset(pod.uid for pod in pending))
 
 
 def _policy(min_count: int) -> SchedulingPolicy:

@@ -15,6 +15,7 @@ from scheduler.framework.runtime.filtering import competing_nominations, try_row
 from scheduler.framework.status import Status, error, unresolvable
 from scheduler.plugins.defaultpreemption import messages
 from scheduler.plugins.defaultpreemption.eligibility import possible_victims
+from scheduler.version import BASE_RELEASE, Release
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -47,21 +48,26 @@ class Order:
         self._evictions: dict[tuple[bool, ...], Eviction | Status] = {}
         self.pods = [one.pod for one in pods]
 
-    def eviction(self, node: str, victims: Sequence[bool]) -> Eviction | Status:
-        """Return the eviction of the pods flagged in `victims`, or an error if none is flagged."""
+    def eviction(self, node: str, victims: Sequence[bool], release: Release = BASE_RELEASE) -> Eviction | Status:
+        """Return the eviction of the pods flagged in `victims`, or a status if none is flagged."""
         places = tuple(victims)
         known = self._evictions.get(places)
         if known is None:
-            known = self._evictions[places] = self._eviction(node, places)
+            known = self._evictions[places] = self._eviction(node, places, release)
         return known
 
-    def _eviction(self, node: str, victims: Sequence[bool]) -> Eviction | Status:
+    def _eviction(self, node: str, victims: Sequence[bool], release: Release) -> Eviction | Status:
         pods = list(compress(self._ranked, victims))
         if not pods:
-            return error(messages.no_victim_needed(node))
+            return no_victim_needed(node, release)
         if 0 < self.violating < len(self.pods):
             pods = by_importance(pods)
         return Eviction(node, tuple(one.pod for one in pods), sum(victims[: self.violating]))
+
+
+def no_victim_needed(node: str, release: Release) -> Status:
+    """Return the status of a node on which the pod fits with every victim reprieved. Before 1.38 it is an error."""
+    return NO_VICTIMS if release >= (1, 38) else error(messages.no_victim_needed(node))
 
 
 def select_victims(cycle: Cycle, filters: DryRunFilters, row: int, budgets: Budgets, now: float) -> Eviction | Status:
@@ -85,4 +91,4 @@ def select_victims(cycle: Cycle, filters: DryRunFilters, row: int, budgets: Budg
             victims.append(try_row(cycle, trial, rivals, row, verdict) is not None)
             if victims[-1]:
                 trial.remove(pod)
-    return order.eviction(node, victims)
+    return order.eviction(node, victims, cycle.state.release)

@@ -36,7 +36,7 @@ def pod_totals(spec: PodSpec) -> tuple[Amounts, Amounts]:
 def default_pod_resources(spec: PodSpec) -> PodSpec:
     """Complete partly specified pod-level resources from those of the containers."""
     own = spec.resources
-    if own is None or not (own.requests or own.limits):
+    if own is None or not any(map(is_pod_level, own.requests | own.limits)):
         return spec
     requested, limited = container_totals(spec)
     pages = {name: str(amount) for name, amount in limited.items() if is_huge_pages(name) and name not in own.requests}

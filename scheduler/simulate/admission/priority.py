@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from scheduler.api.decode import decode_as
 from scheduler.api.kinds import manifest_of
 from scheduler.simulate.admission.errors import AdmissionError, ForbiddenError
+from scheduler.version import BASE_RELEASE, Release
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -60,14 +61,23 @@ class Priorities:
             return pod
         return self.resolved(replace(pod, spec=replace(pod.spec, preemption_policy=None)))
 
-    def resolved_group(self, group: CustomObject) -> Model:
-        """Return the PodGroup with its class's priority, unless it sets one. Raises AdmissionError like `resolved`."""
+    def resolved_group(self, group: CustomObject, release: Release = BASE_RELEASE) -> Model:
+        """Return the PodGroup with its class's priority and, from 1.38, preemption policy, unless it sets a priority.
+
+        Raises AdmissionError for an unknown class, and from 1.38 for a policy that is not the class's.
+        """
         manifest = manifest_of(group)
         spec = manifest.get("spec")
         if not isinstance(spec, dict) or spec.get("priority") is not None:
             return group
         found = self._class_of(group, str(spec.get("priorityClassName") or ""))
-        return group if found is None else decode_as(type(group), {**manifest, "spec": {**spec, "priority": found[1]}})
+        resolved: dict[str, object] = {} if found is None else {"priority": found[1]}
+        if release >= (1, 38):
+            policy = resolved["preemptionPolicy"] = (found[2] if found else None) or "PreemptLowerPriority"
+            if (own := spec.get("preemptionPolicy")) not in (None, policy):
+                detail = f"{own} differs from {policy}, which its priority class gives; set the policy in the class"
+                raise AdmissionError(group, "spec.preemptionPolicy", detail)
+        return decode_as(type(group), {**manifest, "spec": spec | resolved}) if resolved else group
 
     def _class_of(self, item: Pod | CustomObject, name: str) -> tuple[str, int, str | None] | None:
         """Return the name, value and preemption policy of the named or the default class, if there is one."""

@@ -13,7 +13,10 @@ from scheduler.api.requests import container_totals
 from scheduler.api.resource_names import (
     CPU,
     EPHEMERAL_STORAGE,
+    LIMIT_ONLY,
     MEMORY,
+    PIDS,
+    SWAP,
     is_extended,
     is_huge_pages,
     is_native,
@@ -24,7 +27,7 @@ from scheduler.simulate.admission.errors import AdmissionError
 from scheduler.simulate.admission.label_keys import affinity_terms
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Mapping
+    from collections.abc import Container, Iterable, Iterator, Mapping
 
     from scheduler.api.meta import ResourceRequirements
     from scheduler.api.objects import PersistentVolumeClaim, Pod
@@ -32,6 +35,8 @@ if TYPE_CHECKING:
 
 _NEGATIVE: Final = "must be greater than or equal to 0"
 _NOT_POSITIVE: Final = "must be greater than zero"
+_FEWEST_PIDS: Final = 128
+_MOST_PIDS: Final = 16384
 _ACCESS_MODES: Final = ("ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod")
 
 
@@ -101,8 +106,11 @@ def _is_exclusive(name: str) -> bool:
 
 
 def _resource_problems(path: str, resources: ResourceRequirements) -> Iterator[str]:
-    yield from _quantity_problems(f"{path}.limits", resources.limits)
-    yield from _quantity_problems(f"{path}.requests", resources.requests)
+    limit_only = LIMIT_ONLY if path == "spec.resources" else {SWAP}
+    yield from _quantity_problems(f"{path}.limits", resources.limits, limit_only)
+    yield from _quantity_problems(f"{path}.requests", resources.requests, limit_only)
+    for name in sorted(resources.requests.keys() & limit_only):
+        yield f"{path}.requests[{name}]: Forbidden: {name} may only be specified in limits, not requests"
     for name, limit in resources.limits.items():
         request = resources.requests.get(name, limit)
         if _is_exclusive(name) and parse(request) != parse(limit):
@@ -111,23 +119,26 @@ def _resource_problems(path: str, resources: ResourceRequirements) -> Iterator[s
             yield invalid(f"{path}.requests", request, f"must be less than or equal to {name} limit of {limit}")
 
 
-def _quantity_problems(path: str, quantities: Mapping[str, str]) -> Iterator[str]:
+def _quantity_problems(path: str, quantities: Mapping[str, str], also_standard: Container[str] = ()) -> Iterator[str]:
     for name, text in quantities.items():
         field = f"{path}[{name}]"
-        if not ("/" in name or is_pod_level(name) or name == EPHEMERAL_STORAGE):
+        if not ("/" in name or is_pod_level(name) or name == EPHEMERAL_STORAGE or name in also_standard):
             yield invalid(field, name, "must be a standard resource for containers")
         elif not (is_native(name) or is_extended(name)):
             yield invalid(field, name, "doesn't follow extended resource name standard")
         if parse(text).sign < 0:
             yield invalid(field, text, _NEGATIVE)
-        elif is_extended(name) and parse(text).round_up(0) != parse(text):
+        elif (is_extended(name) or name == PIDS) and parse(text).round_up(0) != parse(text):
             yield invalid(field, text, "must be an integer")
 
 
 def _pod_level_problems(spec: PodSpec, own: ResourceRequirements) -> Iterator[str]:
     for name in own.requests | own.limits:
-        if not is_pod_level(name):
+        if not (is_pod_level(name) or name in LIMIT_ONLY):
             yield not_supported("spec.resources", name, (CPU, "hugepages-", MEMORY))
+    if PIDS in own.limits and not _FEWEST_PIDS <= parse(own.limits[PIDS]).value() <= _MOST_PIDS:
+        detail = f"pids limit must be between {_FEWEST_PIDS} and {_MOST_PIDS}"
+        yield invalid(f"spec.resources.limits[{PIDS}]", own.limits[PIDS], detail)
     for name, total in container_totals(spec)[0].items():
         if name in own.requests and total > parse(own.requests[name]):
             detail = f"must be greater than or equal to aggregate container requests of {total}"

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 from msgspec.structs import replace
 
 from scheduler.api.objects import Node, PersistentVolume, PersistentVolumeClaim, Pod, PodCondition, ResourceClaim
+from scheduler.api.type_names import KUBERNETES_GANGS
 from scheduler.simulate.decisions import Decisions
 from scheduler.simulate.loop.attachments import Attachments
 from scheduler.simulate.loop.drains import Drains
@@ -129,12 +130,16 @@ class Rehearsal:
 
     def _restrain(self, evicted: Sequence[Pod]) -> None:
         """Keep the replacements from preempting, and assume that those of unready pods stay unready."""
+        has_groups = KUBERNETES_GANGS in self._simulation.scheduler.group_schedulers
         for old in evicted:
             new = self.world.pods.get(key_of(old))
             if new is None or new.spec.node_name:
                 continue
             status = new.status if is_available(old) else replace(new.status, conditions=_UNREADY)
-            self.world.put(replace(new, spec=replace(new.spec, preemption_policy="Never"), status=status))
+            # A member must keep the policy of its group. `move` fails if it preempts.
+            is_member = has_groups and new.spec.scheduling_group is not None
+            spec = new.spec if is_member else replace(new.spec, preemption_policy="Never")
+            self.world.put(replace(new, spec=spec, status=status))
 
     def _fate(self, old: Pod) -> str:
         key = key_of(old)
