@@ -13,6 +13,10 @@ class _Sparse(Model, frozen=True, kw_only=True, omit_defaults=True):
     """A struct that is encoded without its default values, as the API server does."""
 
 
+class Unread(_Sparse, frozen=True, kw_only=True):
+    """The value of a field that Berth does not implement. Only its presence is kept."""
+
+
 # Devices, as drivers publish them.
 
 
@@ -58,9 +62,11 @@ class DeviceCapacity(_Sparse, frozen=True, kw_only=True):
 
 
 class Counter(_Sparse, frozen=True, kw_only=True):
-    """resource.k8s.io/v1 Counter."""
+    """resource.k8s.io/v1 Counter, or in a device a CounterRequirement."""
 
     value: QuantityText = "0"
+    consumption_policy: Unread | None = None
+    value_from: Unread | None = None
 
 
 class CounterSet(_Sparse, frozen=True, kw_only=True):
@@ -101,6 +107,7 @@ class Device(_Sparse, frozen=True, kw_only=True):
     binding_conditions: tuple[str, ...] = ()
     binding_failure_conditions: tuple[str, ...] = ()
     allow_multiple_allocations: bool = False
+    node_allocatable_resources: dict[str, Unread] = field(default_factory=dict)
 
 
 class ResourcePool(Model, frozen=True, kw_only=True):
@@ -122,6 +129,7 @@ class ResourceSliceSpec(_Sparse, frozen=True, kw_only=True):
     per_device_node_selection: bool = False
     devices: tuple[Device, ...] = ()
     shared_counters: tuple[CounterSet, ...] = ()
+    skip_node_operations: tuple[str, ...] = ()
 
 
 class ResourceSlice(Model, frozen=True, kw_only=True):
@@ -189,6 +197,7 @@ class DeviceClassSpec(Model, frozen=True, kw_only=True):
     extended_resource_name: str | None = None
     selectors: tuple[DeviceSelector, ...] = ()
     config: tuple[DeviceConfiguration, ...] = ()
+    extended_resource_request: Unread | None = None
 
 
 class DeviceClass(Model, frozen=True, kw_only=True):
@@ -295,6 +304,7 @@ class DeviceRequestAllocationResult(_Sparse, frozen=True, kw_only=True):
     share_id: str | None = field(default=None, name="shareID")
     consumed_capacity: dict[str, QuantityText] = field(default_factory=dict)
     skip_node_operations: tuple[str, ...] = ()
+    consumed_counters: tuple[Unread, ...] = ()
 
 
 class DeviceAllocationResult(_Sparse, frozen=True, kw_only=True):

@@ -32,7 +32,7 @@ def find_conflict(
     devices: Devices, claim: Name, allocation: AllocationResult, ignored: Container[Name] = ()
 ) -> Conflict | None:
     """Return a conflict between a claim's allocation and the stored allocations of other claims, except `ignored`."""
-    own = uses_of(claim, allocation)
+    own = uses_of(claim, allocation, rules=devices.rules)
     for pool_id in dict.fromkeys(pool_id for pool_id, _, _ in own):
         uses = {
             name: others
@@ -57,11 +57,12 @@ def _check_device(devices: Devices, pool_id: PoolId, name: str, uses: PoolUses) 
         return "is allocated to more than one claim", [name]
     pool = devices.inventory.pool(pool_id)
     view = None if pool is None else pool.whole()
-    device = next((each.device for each in view.devices if each.device.name == name), None) if view else None
-    if view is None or device is None:
+    if view is None or name not in view.indices:
         return "", []
+    entry = view.devices[view.indices[name]]
+    device = entry.device
     with suppress(QuantityError):  # The allocator reports an unreadable capacity.
-        for capacity, amount in total_consumed(uses[name]).items():
+        for capacity, amount in total_consumed(uses[name], entry).items():
             if capacity in device.capacity and amount > nanos(device.capacity[capacity].value):
                 return f"is allocated beyond its capacity {capacity}", [name]
     return _check_counters(view, device, uses)

@@ -39,7 +39,12 @@ class NodeSlices:
         count = old.pool.resource_slice_count - self._elsewhere[pool_generation(item)]
         pool = replace(old.pool, name=f"{node}/{old.pool.name}", resource_slice_count=count)
         spec = ResourceSliceSpec(
-            driver=old.driver, pool=pool, node_name=node, devices=old.devices, shared_counters=old.shared_counters
+            driver=old.driver,
+            pool=pool,
+            node_name=node,
+            devices=old.devices,
+            shared_counters=old.shared_counters,
+            skip_node_operations=old.skip_node_operations,
         )
         name = f"{node}-{item.metadata.name}"
         return ResourceSlice(metadata=ObjectMeta(name=name, uid=name, labels=item.metadata.labels), spec=spec)

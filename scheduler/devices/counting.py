@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
+from scheduler.devices.masks import union_of
+
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable, Sequence
 
@@ -54,7 +56,7 @@ def is_hopeless(
 def _viable(needs: Sequence[Need], constraint: Constraint, values: Values, most: Callable[[int], int]) -> int:
     """Return the devices that a constraint over two or more devices leaves to its requests."""
     if not constraint.distinct:
-        return sum([group for group in values.groups if _suffice(needs, group, most)])
+        return union_of([group for group in values.groups if _suffice(needs, group, most)])
     union = 0
     for need in needs:
         union |= need.devices

@@ -13,6 +13,7 @@ from scheduler.api.devices import ResourceClaim
 from scheduler.api.quantity import QuantityError
 from scheduler.concurrency.suspension import checkpoint
 from scheduler.devices import classes
+from scheduler.devices.barriers import barred
 from scheduler.devices.capacity import nanos
 from scheduler.devices.inventory import SLICES, TAINT_RULES
 from scheduler.devices.plan import Criteria, criteria_key
@@ -27,7 +28,8 @@ if TYPE_CHECKING:
     from scheduler.cache.objects import Name
     from scheduler.cache.state import ClusterState
     from scheduler.devices.node_groups import Int64s, Rows
-    from scheduler.devices.pools import PoolView
+    from scheduler.devices.pools import PoolDevice, PoolView
+    from scheduler.devices.state import Devices
     from scheduler.devices.usage import Use
 
 Floats = npt.NDArray[np.float64]
@@ -47,7 +49,8 @@ _NOTHING: Final = 0.25 / WHOLE
 class FreeDevice(NamedTuple):
     """A device of one node. `free` has what is left of each capacity, in thousandths of its unit.
 
-    `available` is false if a claim has the whole device, or if its pool's counters no longer suffice.
+    `available` is false if a claim has the whole device, if its pool's counters no longer suffice, or if it is never
+    allocated on this node.
     """
 
     driver: str
@@ -90,13 +93,17 @@ class FreeDevices:
 
     def __init__(self, state: ClusterState) -> None:
         self._state = state
-        self._devices = devices_of(state)
         self._version: Hashable = None
         self._views: list[list[PoolView]] = []
         self._hardware: dict[frozenset[str] | None, tuple[Rows, list[int]]] = {}
         self._total: Floats = np.zeros((0, 0, 1))
         self._free = self._scales = self._total
         self._stamps: Int64s = np.zeros(0, np.int64)
+
+    @property
+    def _devices(self) -> Devices:
+        """Not kept, because a plugin can ask for this view before the rules are chosen."""
+        return devices_of(self._state)
 
     @property
     def version(self) -> Hashable:
@@ -106,7 +113,8 @@ class FreeDevices:
 
     def on_node(self, name: str, *, without: Collection[Name] = ()) -> list[FreeDevice]:
         """Return a node's devices in the order of allocation, as if the claims in `without` had none."""
-        return list(self._list(self._own_pools(self._state.nodes.rows[name]), without))
+        row = self._state.nodes.rows[name]
+        return list(self._list(row, self._own_pools(row), without))
 
     def stamps(self) -> Int64s:
         """Return a number for each row that changes whenever the node's devices or their use do."""
@@ -129,7 +137,7 @@ class FreeDevices:
         hardware, samples = self._hardware_for(self._devices.selectors.reads(expressions, checkpoint))
         if len(samples) > _MAX_HARDWARE and request.selectors:
             return None
-        exact = Request(ResourceClaim(), (0, 0, 0), request.name, request, device_class)
+        exact = Request(ResourceClaim(), (0, 0, 0), request.name, request, device_class, self._devices.rules)
         criteria = Criteria(exact, criteria_key(expressions, request), expressions, needs_all=False)
         takes = np.full((len(samples), *self._total.shape[1:]), math.inf)
         for index, row in enumerate(samples):
@@ -171,23 +179,28 @@ class FreeDevices:
         views = [] if node is None else inventory.views(node)
         return [view for view in views if (pool := inventory.pool(view.id)) is not None and pool.node]
 
-    def _list(self, views: Sequence[PoolView], without: Collection[Name] | None) -> Iterator[FreeDevice]:
+    def _list(self, row: int, views: Sequence[PoolView], without: Collection[Name] | None) -> Iterator[FreeDevice]:
         for view in views:
             uses = {} if without is None else self._devices.usage.of(view.id)
             if without:
                 kept = {name: [use for use in own if use.claim not in without] for name, own in uses.items()}
                 uses = {name: own for name, own in kept.items() if own}
             counters = free_counters(view, uses) if view.counters else {}
-            for entry, needs in zip(view.devices, view.layout.consumption, strict=True):
+            never = barred(view, uses, self._state.nodes.node(row))
+            for index, (entry, needs) in enumerate(zip(view.devices, view.layout.consumption, strict=True)):
                 device, own = entry.device, uses.get(entry.device.name, ())
                 fits = all(counters[counter] >= amount for counter, amount in needs.items())
-                available, free = _is_shared(device, own) if own else fits, _left(device, own)
+                available = not never >> index & 1 and (_is_shared(device, own) if own else fits)
+                free = _left(entry, own)
                 yield FreeDevice(*view.id, device, available, free if available else dict.fromkeys(free, 0))
 
     def _update(self, row: int) -> None:
-        """Store what is free on a node. Unless its pools have counters, only the devices in use are visited."""
+        """Store what is free on a node. Unless it has counters or barriers, only the devices in use are visited."""
         views, free, offset = self._views[row], self._free[row], 0
-        if any(view.counters for view in views):
+        if any(view.layout.skipping for view in views):  # Equal hardware can differ in the node's features.
+            self._total[row] = self._amounts(row, None)
+            self._scales[row] = WHOLE / np.maximum(self._total[row], _NOTHING)
+        if any(view.counters or view.layout.unsupported or view.layout.skipping for view in views):
             free[:] = self._amounts(row, ())
             return
         free[:] = self._total[row]
@@ -195,18 +208,18 @@ class FreeDevices:
             for name, uses in self._devices.usage.of(view.id).items():
                 if (index := view.indices.get(name)) is None or offset + index >= len(free):
                     continue
-                device = view.devices[index].device
-                if not _is_shared(device, uses):
+                entry = view.devices[index]
+                if not _is_shared(entry.device, uses):
                     free[offset + index] = 0
                     continue
-                for capacity, amount in enumerate(_left(device, uses).values()):
+                for capacity, amount in enumerate(_left(entry, uses).values()):
                     free[offset + index, capacity] = amount
             offset += len(view.devices)
 
     def _amounts(self, row: int, without: Collection[Name] | None) -> Floats:
         """Return float[device, capacity]. A device that cannot be shared has one capacity, of 1."""
         amounts = np.zeros(self._total.shape[1:])
-        for position, each in zip(range(len(amounts)), self._list(self._views[row], without), strict=False):
+        for position, each in zip(range(len(amounts)), self._list(row, self._views[row], without), strict=False):
             if not each.available:
                 continue
             if _is_divisible(each.device):
@@ -250,7 +263,7 @@ class FreeDevices:
             found = self._devices.allocator.matches.of(criteria, view, (1 << count) - 1, math.inf, checkpoint)
             for index, entry in enumerate(view.devices[:count]):
                 if (found.suitable & ~found.tainted) >> index & 1:
-                    shares = found.amounts[index] if _is_divisible(entry.device) else (_MILLI,)
+                    shares = found.amounts.get(index, ()) if _is_divisible(entry.device) else (_MILLI,)
                     yield offset + index, [-(-amount // _MILLI) for amount in shares]
             offset += len(view.devices)
 
@@ -271,8 +284,8 @@ def _is_shared(device: Device, uses: Sequence[Use]) -> bool:
     return device.allow_multiple_allocations and all(use.consumed is not None for use in uses)
 
 
-def _left(device: Device, uses: Sequence[Use]) -> dict[str, int]:
-    used = total_consumed(uses)
+def _left(entry: PoolDevice, uses: Sequence[Use]) -> dict[str, int]:
+    device, used = entry.device, total_consumed(uses, entry)
     return {name: max(_nanos(each.value) - used.get(name, 0), 0) // _MILLI for name, each in device.capacity.items()}
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from scheduler.devices.pools import Pool, PoolId
+from scheduler.devices.rules import BASE_RULES
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -13,6 +14,7 @@ if TYPE_CHECKING:
     from scheduler.api.node import Node
     from scheduler.cache.objects import Name, ObjectStore
     from scheduler.devices.pools import PoolView
+    from scheduler.devices.rules import Rules
 
 SLICES: Final = "ResourceSlice"
 TAINT_RULES: Final = "DeviceTaintRule"
@@ -21,8 +23,9 @@ TAINT_RULES: Final = "DeviceTaintRule"
 class Inventory:
     """The pools of a cluster, built on first use. `changed` collects the pools that changed, once it is a set."""
 
-    def __init__(self, objects: ObjectStore) -> None:
+    def __init__(self, objects: ObjectStore, rules: Rules = BASE_RULES) -> None:
         self._objects = objects
+        self._allocation_rules = rules
         self._by_name: dict[str, ResourceSlice] = {}
         self._slices: dict[PoolId, dict[str, ResourceSlice]] = {}
         self._by_node: dict[str, dict[PoolId, int]] = {}
@@ -39,7 +42,8 @@ class Inventory:
         """Return a pool, or None if it has no slice."""
         pool = self._pools.get(pool_id)
         if pool is None and pool_id in self._slices:
-            pool = self._pools[pool_id] = Pool(pool_id, self._slices[pool_id].values(), self._rules.values())
+            slices = self._slices[pool_id].values()
+            pool = self._pools[pool_id] = Pool(pool_id, slices, self._rules.values(), self._allocation_rules)
         return pool
 
     def visible(self, node: Node) -> list[tuple[Pool, tuple[int, ...]]]:

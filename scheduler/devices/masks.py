@@ -13,6 +13,14 @@ def mask_of(flags: Iterable[object]) -> int:
     return sum([1 << index for index, flag in enumerate(flags) if flag])
 
 
+def union_of(masks: Iterable[int]) -> int:
+    """Return the bits that any of the masks has."""
+    union = 0
+    for mask in masks:
+        union |= mask
+    return union
+
+
 def indices(mask: int) -> Iterator[int]:
     """Yield the indices of a mask's bits, the lowest first."""
     while mask:

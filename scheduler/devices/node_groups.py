@@ -11,7 +11,9 @@ import numpy.typing as npt
 
 from scheduler.cache.changes import Change
 from scheduler.concurrency.suspension import checkpoint
+from scheduler.devices.barriers import has_node_feature
 from scheduler.devices.pools import PoolId, selects
+from scheduler.devices.usage import records_counters
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Hashable
@@ -25,7 +27,7 @@ if TYPE_CHECKING:
 Rows = npt.NDArray[np.intp]
 Int64s = npt.NDArray[np.int64]
 
-_VISIBILITY: Final = int(Change.NODE | Change.LABELS)
+_VISIBILITY: Final = int(Change.NODE | Change.LABELS | Change.FEATURES)
 _MAX_TABLES: Final = 256
 _NO_GROUP: Final = 0
 """The group of rows without a node."""
@@ -158,11 +160,13 @@ class NodeGroups:
                 self._rows_by_pool.setdefault(pool_id, set()).add(row)
 
     def _pool_key(self, pool: Pool, visible: tuple[int, ...], node: Node) -> Hashable:
+        capable = pool.skips and has_node_feature(node)
         if pool.node:
             uses = self._usage.of(pool.id)
-            return pool.digest, tuple([(name, *[use.consumed for use in uses[name]]) for name in sorted(uses)])
+            used = [(name, *[use.consumed for use in uses[name]]) for name in sorted(uses)]
+            return pool.digest, capable, tuple(used), records_counters(uses)
         selecting = [spec for index in visible if (spec := pool.slices[index]).per_device_node_selection]
-        return pool, visible, bytes([selects(device, node) for spec in selecting for device in spec.devices])
+        return pool, capable, visible, bytes([selects(device, node) for spec in selecting for device in spec.devices])
 
     def _group(self, key: Hashable) -> _Group:
         group = self._groups.get(key)

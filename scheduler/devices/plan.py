@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 class Criteria(NamedTuple):
     """The conditions that one or more requests put on each single device. `request` is the first of them.
 
-    `key` identifies the selectors, tolerations and capacity requests, which do not depend on the devices' use.
+    `key` identifies the selectors, tolerations, capacity requests and admin access. None depends on devices' use.
     """
 
     request: Request
@@ -31,7 +31,8 @@ class Criteria(NamedTuple):
 class Option(msgspec.Struct, frozen=True, eq=False, gc=False):
     """An exact request or an alternative. `count` is 0 if it needs all devices.
 
-    `step`, `criteria` and `constraints` are indices in the plan. `position` and `name` are those of the `Request`.
+    `step`, `criteria` and `constraints` are indices in the plan. `position` and `name` are those of the `Request`,
+    and `passive` is its `is_passive`.
     """
 
     step: int
@@ -41,6 +42,7 @@ class Option(msgspec.Struct, frozen=True, eq=False, gc=False):
     admin: bool
     criteria: int
     constraints: tuple[int, ...]
+    passive: bool = False
 
 
 class Step(NamedTuple):
@@ -71,7 +73,7 @@ class Plan:
         self.criteria: list[Criteria] = []
         self.constraints: list[Constraint] = []
         self.attributes: dict[str, int] = {}
-        self._known: dict[tuple[bytes, bool, bool], int] = {}
+        self._known: dict[tuple[bytes, bool], int] = {}
         for index, (claim, own) in enumerate(zip(claims, requests, strict=True)):
             validate(claim, own, _count)
             self._add_claim(index, claim, own)
@@ -96,16 +98,20 @@ class Plan:
         spec, count = request.spec, _count(request)
         expressions = tuple(map(expression_of, (*request.device_class.spec.selectors, *spec.selectors)))
         key = criteria_key(expressions, spec)
-        criteria = self._known.setdefault((key, spec.admin_access, not count), len(self.criteria))
+        criteria = self._known.setdefault((key, not count), len(self.criteria))
         if criteria == len(self.criteria):
             self.criteria.append(Criteria(request, key, expressions, not count))
         constraints = tuple(number for number, names in scopes.items() if request.is_among(names))
-        return Option(step, request.position, request.name, count, spec.admin_access, criteria, constraints)
+        return Option(
+            step, request.position, request.name, count, spec.admin_access, criteria, constraints, request.is_passive
+        )
 
 
 def criteria_key(expressions: tuple[str, ...], spec: ExactDeviceRequest) -> bytes:
     """Return `Criteria.key`, given the selectors of a request and of its class."""
-    return hashlib.sha256(msgspec.json.encode((expressions, spec.tolerations, spec.capacity))).digest()
+    return hashlib.sha256(
+        msgspec.json.encode((expressions, spec.tolerations, spec.capacity, spec.admin_access))
+    ).digest()
 
 
 def _count(request: Request) -> int:

@@ -11,15 +11,18 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple, TypeVar
 from weakref import WeakValueDictionary
 
 import msgspec
+from msgspec.structs import replace
 
 from scheduler.api.nodeaffinity import compile_node_selector
 from scheduler.api.quantity import QuantityError
-from scheduler.devices.capacity import nanos
+from scheduler.devices.capacity import nanos, without_shadowed
 from scheduler.devices.ledger import Ledger, ledger_of
 from scheduler.devices.masks import mask_of
+from scheduler.devices.rules import BASE_RULES, Rules
+from scheduler.devices.unsupported import DeviceField, counter_fields, device_fields
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Hashable, Iterable, Sequence
+    from collections.abc import Callable, Container, Hashable, Iterable, Sequence
 
     from scheduler.api.devices import Device, DeviceTaint, DeviceTaintRule, ResourceSlice, ResourceSliceSpec
     from scheduler.api.node import Node
@@ -48,12 +51,13 @@ class PoolId(NamedTuple):
 
 
 class PoolDevice(msgspec.Struct, frozen=True, gc=False, eq=False):
-    """A device in its slice. `taints` include those from DeviceTaintRules."""
+    """A device in its slice. `taints` include those from DeviceTaintRules, and `rules` apply to its allocation."""
 
     pool: PoolId
     device: Device
     slice: ResourceSliceSpec
     taints: tuple[DeviceTaint, ...]
+    rules: Rules = BASE_RULES
 
     def __str__(self) -> str:
         return f"{self.pool}/{self.device.name}"
@@ -69,7 +73,8 @@ class Layout(msgspec.Struct, frozen=True, eq=False, weakref=True):
 
     `attributes` has the names of all attributes. `shared` is the mask of the devices that allow multiple allocations.
     `selects_nodes` is true if some device has its own node fields. `consumption` has what each device takes from the
-    `counters`, in their order.
+    `counters`, in their order. `unsupported` has the mask of the devices that use each unsupported field, and
+    `skipping` that of the devices whose slice has `skipNodeOperations`.
     """
 
     digest: bytes = b""
@@ -79,6 +84,8 @@ class Layout(msgspec.Struct, frozen=True, eq=False, weakref=True):
     counters: Counters = {}
     consumption: tuple[Counters, ...] = ()
     ledger: Ledger = ledger_of({}, (), ())
+    unsupported: tuple[tuple[str, int], ...] = ()
+    skipping: int = 0
 
 
 _layouts: WeakValueDictionary[bytes, Layout] = WeakValueDictionary()
@@ -102,6 +109,9 @@ class PoolView(msgspec.Struct, frozen=True, eq=False):
     has_binding_conditions: bool = False
     """Whether some device needs preparation before binding. Such pools are tried last."""
     _derived: dict[Hashable, Any] = {}
+    unsupported: DeviceField | None = None
+    """A field for which some slice is ignored, so that the node cannot use its devices in `withheld`."""
+    withheld: tuple[PoolDevice, ...] = ()
 
     def remember(self, key: K, derive: Callable[[PoolView, K], T]) -> T:
         """Return `derive(self, key)`, which is computed once unless very many other keys are used."""
@@ -117,13 +127,21 @@ class Pool:
     """All slices of a pool, of any generation, in name order. Immutable.
 
     `node` is the only node that can use it, or "" if it is shared. Pools of equal `digest` differ only in their names
-    and nodes.
+    and nodes. `skips` is true if some slice has `skipNodeOperations`. `node_allocatable` names the devices that have
+    `nodeAllocatableResources`.
     """
 
-    __slots__ = ("_rules", "_views", "digest", "id", "node", "slices")
+    __slots__ = ("_allocation_rules", "_rules", "_views", "digest", "id", "node", "node_allocatable", "skips", "slices")
 
-    def __init__(self, pool_id: PoolId, slices: Iterable[ResourceSlice], rules: Iterable[DeviceTaintRule]) -> None:
+    def __init__(
+        self,
+        pool_id: PoolId,
+        slices: Iterable[ResourceSlice],
+        rules: Iterable[DeviceTaintRule],
+        allocation_rules: Rules = BASE_RULES,
+    ) -> None:
         self.id = pool_id
+        self._allocation_rules = allocation_rules
         self.slices = tuple(each.spec for each in sorted(slices, key=lambda each: each.metadata.name))
         self._rules = tuple(
             (selector.device, rule.spec.taint)
@@ -134,7 +152,12 @@ class Pool:
         )
         nodes = {spec.node_name or "" for spec in self.slices}
         self.node = nodes.pop() if len(nodes) == 1 else ""
-        content = [(s.pool.generation, s.pool.resource_slice_count, s.devices, s.shared_counters) for s in self.slices]
+        self.skips = any(spec.skip_node_operations for spec in self.slices)
+        self.node_allocatable = tuple([d.name for s in self.slices for d in s.devices if d.node_allocatable_resources])
+        content = [
+            (s.pool.generation, s.pool.resource_slice_count, s.devices, s.shared_counters, s.skip_node_operations)
+            for s in self.slices
+        ]
         self.digest = hashlib.sha256(msgspec.json.encode((pool_id.driver, content, self._rules))).digest()
         self._views: dict[tuple[int, ...], PoolView | None] = {}
 
@@ -153,8 +176,22 @@ class Pool:
         return self.view(tuple(range(len(self.slices))))
 
     def _build(self, visible: Sequence[ResourceSliceSpec]) -> PoolView | None:
-        # A slice with compatibility groups needs a feature gate that is off, so its pool counts as incomplete.
-        own = [spec for spec in visible if not _has_compatibility_groups(spec)]
+        """As in kube-scheduler, a slice whose counters need a gate that is off is ignored, and so its whole pool."""
+        ignored = {id(spec): field for spec in self.slices if (field := next(counter_fields(spec), None))}
+        view = self._gather([spec for spec in visible if id(spec) not in ignored], ignored)
+        if not ignored or (view is not None and view.state != INCOMPLETE):
+            return view
+        generation = max(spec.pool.generation for spec in self.slices)
+        field = next(
+            (ignored[id(s)] for s in self.slices if s.pool.generation == generation and id(s) in ignored), None
+        )
+        current = [spec for spec in visible if spec.pool.generation == generation]
+        if field is None or not current:
+            return view
+        state, detail = "" if view is None else view.state, f"a slice uses {field.clause}"
+        return PoolView(self.id, state, detail, unsupported=field, withheld=self._entries(current))
+
+    def _gather(self, own: list[ResourceSliceSpec], ignored: Container[int]) -> PoolView | None:
         if not own:
             return None
         generation = max(spec.pool.generation for spec in own)
@@ -163,25 +200,34 @@ class Pool:
         if len(own) != expected:
             if any(spec.pool.generation > generation for spec in self.slices):
                 return None
-            every = [s for s in self.slices if s.pool.generation == generation and not _has_compatibility_groups(s)]
+            every = [s for s in self.slices if s.pool.generation == generation and id(s) not in ignored]
             if len(every) != expected:
                 return PoolView(self.id, INCOMPLETE, f"{len(every)} of {expected} slices exist")
-        devices = tuple(
-            [
-                PoolDevice(self.id, device, spec, self._taints(device) if self._rules else device.taints)
-                for spec in own
-                if not spec.shared_counters
-                for device in spec.devices
-            ]
-        )
+        devices = self._entries(own)
         seen = set(map(id, own))
         others = tuple([device for spec in every if id(spec) not in seen for device in spec.devices])
         try:
             indices, layout = _indices(devices), _layout(self.id.driver, devices, others, every)
         except (_InvalidPoolError, QuantityError) as exc:
             return PoolView(self.id, INVALID, str(exc))
+        if self._allocation_rules.refuses_negatives and (
+            layout.ledger.refunds or min(layout.counters.values(), default=0) < 0
+        ):
+            return PoolView(self.id, INVALID, "a counter has a negative value")
         waits = any(each.device.binding_conditions for each in devices)
         return PoolView(self.id, "", "", devices, others, layout.counters, layout, indices, waits)
+
+    def _entries(self, slices: Iterable[ResourceSliceSpec]) -> tuple[PoolDevice, ...]:
+        return tuple(
+            [self._entry(spec, device) for spec in slices if not spec.shared_counters for device in spec.devices]
+        )
+
+    def _entry(self, spec: ResourceSliceSpec, device: Device) -> PoolDevice:
+        rules = self._allocation_rules
+        if rules.qualified_capacities and len(device.capacity) > 1:
+            capacity = without_shadowed(device.capacity, self.id.driver)
+            device = replace(device, capacity=capacity) if len(capacity) < len(device.capacity) else device
+        return PoolDevice(self.id, device, spec, self._taints(device) if self._rules else device.taints, rules)
 
     def _taints(self, device: Device) -> tuple[DeviceTaint, ...]:
         added = [taint for name, taint in self._rules if name in (None, device.name)]
@@ -218,8 +264,12 @@ def consumption(device: Device) -> Counters:
     return taken
 
 
-def _has_compatibility_groups(spec: ResourceSliceSpec) -> bool:
-    return any(use.compatibility_groups for device in spec.devices for use in device.consumes_counters)
+def _unsupported(devices: Sequence[PoolDevice]) -> tuple[tuple[str, int], ...]:
+    masks: dict[str, int] = {}
+    for index, each in enumerate(devices):
+        for field in device_fields(each.slice, each.device, each.rules):
+            masks[field.name] = masks.get(field.name, 0) | 1 << index
+    return tuple(masks.items())
 
 
 def _counters(slices: Iterable[ResourceSliceSpec]) -> Counters:
@@ -253,7 +303,9 @@ def _layout(
     ]
     selects_nodes = any(spec.per_device_node_selection for spec in slices)
     counter_sets = [spec.shared_counters for spec in slices]
-    content = driver, own, [device.consumes_counters for device in others], counter_sets, selects_nodes
+    unsupported, skipping = _unsupported(devices), mask_of(each.slice.skip_node_operations for each in devices)
+    elsewhere = [device.consumes_counters for device in others]
+    content = driver, own, elsewhere, counter_sets, selects_nodes, repr((unsupported, skipping))
     digest = hashlib.sha256(msgspec.json.encode(content)).digest()
     layout = _layouts.get(digest)
     if layout is None:
@@ -268,5 +320,7 @@ def _layout(
             {each: need[each] for each in sorted(need, key=order.__getitem__)} for need in needs[: len(devices)]
         )
         ledger = ledger_of(counters, taken, needs[len(devices) :])
-        layout = _layouts[digest] = Layout(digest, attributes, shared, selects_nodes, counters, taken, ledger)
+        layout = _layouts[digest] = Layout(
+            digest, attributes, shared, selects_nodes, counters, taken, ledger, unsupported, skipping
+        )
     return layout

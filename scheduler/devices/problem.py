@@ -8,17 +8,17 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
+from scheduler.devices.barriers import barred
 from scheduler.devices.capacity import nanos
 from scheduler.devices.masks import indices, mask_of
-from scheduler.devices.picks import attribute_of, is_readable
+from scheduler.devices.picks import values_of
 from scheduler.devices.pools import selects
-from scheduler.devices.requests import AllocationError
+from scheduler.devices.requests import AllocationError, UnusablePoolError
 from scheduler.devices.usage import total_consumed
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Callable, Hashable, Sequence
 
-    from scheduler.api.devices import DeviceAttribute
     from scheduler.api.node import Node
     from scheduler.devices.ledger import Ledger
     from scheduler.devices.matches import Matches
@@ -37,7 +37,7 @@ class Offer(NamedTuple):
     """The candidates for one `Criteria`, and the capacity that they would give.
 
     Reaching one of `errors` ends the search. They include the `unknown` devices, whose selectors have not run. Only a
-    request for all devices has `blocked` ones, which are in use or tainted.
+    request for all devices has `blocked` ones, which are in use, tainted or barred.
     """
 
     devices: int
@@ -48,10 +48,14 @@ class Offer(NamedTuple):
 
 
 class Values(NamedTuple):
-    """The candidates that have an attribute: one mask for each value, and one for the values that cannot be read."""
+    """The candidates that have an attribute: one mask for each value, and one for the values that cannot be read.
+
+    A device with a list is in several `groups`. `failing` replaces `unreadable` where such a value is an error.
+    """
 
     groups: tuple[int, ...]
     unreadable: int
+    failing: int = 0
 
 
 class Account(NamedTuple):
@@ -86,7 +90,8 @@ class Problem(NamedTuple):
 class _Stock(NamedTuple):
     """A pool on a node. Its masks are over the pool's own devices.
 
-    `busy` are unavailable without admin access, `sharing` have shares, and `here` are for this node.
+    `busy` are unavailable without admin access, `sharing` have shares, `here` are for this node, and `barred` are
+    never allocated on it.
     """
 
     view: PoolView
@@ -96,6 +101,7 @@ class _Stock(NamedTuple):
     busy: int
     sharing: int
     here: int
+    barred: int
 
 
 def problem_of(plan: Plan, node: Node, views: Sequence[PoolView], usage: Usage, match: Matcher) -> Problem:
@@ -132,7 +138,16 @@ def _stock(view: PoolView, uses: PoolUses, offset: int, node: Node) -> _Stock:
     here = (1 << len(view.devices)) - 1
     if view.layout.selects_nodes:
         here = mask_of(not each.slice.per_device_node_selection or selects(each.device, node) for each in view.devices)
-    return _Stock(view, uses, offset, whole | sharing, whole | sharing & ~view.layout.shared, sharing, here)
+    return _Stock(
+        view,
+        uses,
+        offset,
+        whole | sharing,
+        whole | sharing & ~view.layout.shared,
+        sharing,
+        here,
+        barred(view, uses, node),
+    )
 
 
 def _offer(criteria: Criteria, stocks: Sequence[_Stock], match: Matcher, rooms: dict[int, tuple[int, ...]]) -> Offer:
@@ -140,23 +155,23 @@ def _offer(criteria: Criteria, stocks: Sequence[_Stock], match: Matcher, rooms: 
     needs_all = criteria.needs_all
     devices = errors = unknown = blocked = 0
     amounts = []
-    for view, uses, offset, _, busy, sharing, here in stocks:
+    for view, uses, offset, _, busy, sharing, here, never in stocks:
         taken = 0 if criteria.request.spec.admin_access else busy
         wanted = (1 << len(view.devices)) - 1 & ~(0 if needs_all else taken)
         if needs_all and view.state:
-            raise AllocationError(f"resource pool {view.id} is {view.state}")
+            raise UnusablePoolError(criteria.request, view)
         if not wanted:
             continue
         found = match(criteria, view, wanted)
         own, failed = found.suitable & wanted & here, (found.selector_errors | found.capacity_errors & here) & wanted
         if not needs_all:
-            own &= ~found.tainted
+            own &= ~(found.tainted | never)
         elif failed:
             raise AllocationError(f"a device of pool {view.id} cannot be evaluated")
         devices |= own << offset
         errors |= failed << offset
         unknown |= (wanted & ~found.known) << offset
-        blocked |= (own & (taken | found.tainted)) << offset
+        blocked |= (own & (taken | found.tainted | never)) << offset
         for index in indices(own & (view.layout.shared | sharing)) if found.amounts else ():
             if index in found.amounts:
                 amounts.append((offset + index, found.amounts[index]))
@@ -165,7 +180,7 @@ def _offer(criteria: Criteria, stocks: Sequence[_Stock], match: Matcher, rooms: 
 
 
 def _room(entry: PoolDevice, uses: PoolUses) -> tuple[int, ...]:
-    used = total_consumed(uses.get(entry.device.name, ()))
+    used = total_consumed(uses.get(entry.device.name, ()), entry)
     return tuple([nanos(each.value) - used.get(name, 0) for name, each in entry.device.capacity.items()])
 
 
@@ -176,21 +191,24 @@ def _free_counters(stock: _Stock) -> int:
 
 
 def _values(name: str, stocks: Sequence[_Stock], candidates: int) -> Values:
-    groups: dict[DeviceAttribute | None, int] = {}
+    groups: dict[Hashable, int] = {}
     for stock in stocks:
         own = candidates >> stock.offset
         for value, devices in stock.view.remember(name, _by_value):
             if devices & own:
                 groups[value] = groups.get(value, 0) | (devices & own) << stock.offset
     unreadable = groups.pop(None, 0)
-    return Values(tuple(groups.values()), unreadable)
+    masks = tuple(dict.fromkeys(groups.values()))
+    if unreadable and next(entry for stock in stocks for entry in stock.view.devices).rules.parsed_attributes:
+        return Values(masks, 0, unreadable)
+    return Values(masks, unreadable)
 
 
-def _by_value(view: PoolView, name: str) -> tuple[tuple[DeviceAttribute | None, int], ...]:
+def _by_value(view: PoolView, name: str) -> tuple[tuple[Hashable, int], ...]:
     """Return each value of an attribute with its devices. None stands for all values that cannot be read."""
-    groups: dict[DeviceAttribute | None, int] = {}
+    groups: dict[Hashable, int] = {}
     for index, entry in enumerate(view.devices):
-        if (value := attribute_of(entry, name)) is not None:
-            key = value if is_readable(value) else None
-            groups[key] = groups.get(key, 0) | 1 << index
+        if (values := values_of(entry, name)) is not None:
+            for value in values or (None,):
+                groups[value] = groups.get(value, 0) | 1 << index
     return tuple(groups.items())

@@ -7,10 +7,13 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
 
+from scheduler.api.devices import DeviceCapacity
 from scheduler.api.quantity import QuantityError
 from scheduler.devices import capacity
 from scheduler.devices.pools import selects
+from scheduler.devices.rules import BASE_RULES, Rules
 from scheduler.devices.selectors import SelectorError
+from scheduler.devices.unsupported import DERIVED_ATTRIBUTES
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
@@ -25,7 +28,7 @@ if TYPE_CHECKING:
         ResourceClaim,
     )
     from scheduler.api.node import Node
-    from scheduler.devices.pools import PoolDevice
+    from scheduler.devices.pools import PoolDevice, PoolId, PoolView
     from scheduler.devices.selectors import SelectorCache
 
 ALL: Final = "All"
@@ -38,6 +41,17 @@ _BLOCKING: Final = ("NoSchedule", "NoExecute")
 
 class AllocationError(Exception):
     """A claim cannot be evaluated, as opposed to not fitting. The scheduling attempt fails."""
+
+
+class UnusablePoolError(AllocationError):
+    """A request for all devices has met an incomplete or invalid pool. See `Rules.local_pool_errors`."""
+
+    def __init__(self, request: Request, view: PoolView) -> None:
+        cause = "" if view.unsupported is None else f": {view.detail}"
+        super().__init__(
+            f"{request.where}: asks for all devices, but resource pool {view.id} is currently {view.state}{cause}"
+        )
+        self.pool: PoolId = view.id
 
 
 class TooManyDevicesError(Exception):
@@ -56,10 +70,12 @@ class Cause(enum.Enum):
     TAKEN = enum.auto()
     COUNTER = enum.auto()
     CONSTRAINT = enum.auto()
+    UNSUPPORTED = enum.auto()
+    NODE_FEATURE = enum.auto()
 
 
 class Rejection(NamedTuple):
-    """A cause with its subject: the index of a selector, taint or constraint, or the name of a capacity or counter."""
+    """A cause with its subject: the index of a selector, taint or constraint, or the name of anything else."""
 
     cause: Cause
     subject: int | str = ""
@@ -76,6 +92,12 @@ class Request(msgspec.Struct, frozen=True, eq=False):
     name: str
     spec: ExactDeviceRequest
     device_class: DeviceClass
+    rules: Rules = BASE_RULES
+
+    @property
+    def is_passive(self) -> bool:
+        """Whether it takes nothing from a device or its pool, and so leaves them to other claims."""
+        return self.spec.admin_access and self.rules.passive_admin_access
 
     @property
     def where(self) -> str:
@@ -113,20 +135,33 @@ class Request(msgspec.Struct, frozen=True, eq=False):
 
     def consumes(self, entry: PoolDevice) -> dict[str, str] | Rejection:
         """Return the capacity that the request would take from a device, or why it cannot. Raises AllocationError."""
-        device = entry.device
-        wanted = self.spec.capacity.requests if self.spec.capacity is not None else {}
-        if missing := wanted.keys() - device.capacity.keys():
-            return Rejection(Cause.CAPACITY, min(missing))
-        if not wanted and not device.allow_multiple_allocations:
-            return {}
         try:
-            amounts = {name: capacity.consumed(wanted.get(name), each) for name, each in device.capacity.items()}
-            for name, amount in amounts.items():
-                if capacity.violates(amount, device.capacity[name].request_policy):
-                    return Rejection(Cause.CAPACITY, name)
-            return check_capacity(device, amounts, {}) or amounts
+            return self._consumes(entry.device, self.wanted(entry))
         except (capacity.CapacityError, QuantityError) as exc:
             raise AllocationError(f"{self.where}: checking capacity for device {entry}: {exc}") from exc
+
+    def wanted(self, entry: PoolDevice) -> Mapping[str, str]:
+        """Return the requested amounts, by the names that a device has for them. Raises CapacityError."""
+        wanted = self.spec.capacity.requests if self.spec.capacity is not None else {}
+        if wanted and self.rules.qualified_capacities:
+            return capacity.respelled(wanted, entry.device.capacity, entry.pool.driver)
+        return wanted
+
+    def _consumes(self, device: Device, wanted: Mapping[str, str]) -> dict[str, str] | Rejection:
+        if missing := wanted.keys() - device.capacity.keys():
+            return Rejection(Cause.CAPACITY, min(missing))
+        if self.is_passive:  # No policy applies.
+            amounts = {name: capacity.consumed(amount, DeviceCapacity()) for name, amount in wanted.items()}
+            return check_capacity(device, amounts, {}) or {}
+        if not wanted and not device.allow_multiple_allocations:
+            return {}
+        amounts = {
+            name: capacity.consumed(wanted.get(name), each, self.rules) for name, each in device.capacity.items()
+        }
+        for name, amount in amounts.items():
+            if capacity.violates(amount, device.capacity[name].request_policy, self.rules):
+                return Rejection(Cause.CAPACITY, name)
+        return check_capacity(device, amounts, {}) or amounts
 
     def check_taints(self, entry: PoolDevice) -> Rejection | None:
         """Return the first taint that keeps the request off a device."""
@@ -145,7 +180,7 @@ def check_capacity(device: Device, amounts: Mapping[str, str], used: Mapping[str
 
 
 def alternatives(
-    claim: ResourceClaim, index: int, class_named: Callable[[str], DeviceClass | None]
+    claim: ResourceClaim, index: int, class_named: Callable[[str], DeviceClass | None], rules: Rules = BASE_RULES
 ) -> list[list[Request]]:
     """Return each request of the claim at `index` as the list of its alternatives. Raises AllocationError."""
     found = []
@@ -159,7 +194,7 @@ def alternatives(
             if problem := _problem(spec, device_class):
                 raise AllocationError(f"claim {claim_key(claim)}, request {name}: {problem}")
             assert device_class is not None
-            options.append(Request(claim, (index, number, rank), name, spec, device_class))
+            options.append(Request(claim, (index, number, rank), name, spec, device_class, rules))
         found.append(options)
     return found
 
@@ -194,7 +229,9 @@ def expression_of(selector: DeviceSelector) -> str:
 
 def _problem(spec: ExactDeviceRequest, device_class: DeviceClass | None) -> str:
     if spec.derived_attributes:
-        return "cannot handle request with derived attributes, the feature DRADerivedAttributes is disabled"
+        return (
+            f"cannot handle request with {DERIVED_ATTRIBUTES.name}, the feature {DERIVED_ATTRIBUTES.gate} is disabled"
+        )
     if any(selector.cel is None for selector in spec.selectors):
         return "CEL expression empty (unsupported selector type?)"
     if device_class is None:

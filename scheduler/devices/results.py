@@ -45,7 +45,7 @@ def preference(claim: ResourceClaim, allocated: Iterable[str]) -> int:
 
 def _result(pick: Candidate) -> DeviceRequestAllocationResult:
     device, spec = pick.entry.device, pick.request.spec
-    shared = device.allow_multiple_allocations
+    shared = device.allow_multiple_allocations and not pick.request.is_passive
     return DeviceRequestAllocationResult(
         request=pick.request.name,
         driver=pick.entry.pool.driver,
@@ -57,6 +57,7 @@ def _result(pick: Candidate) -> DeviceRequestAllocationResult:
         binding_failure_conditions=device.binding_failure_conditions,
         share_id=str(uuid.uuid4()) if shared else None,
         consumed_capacity={name: str(quantity.parse(text)) for name, text in pick.consumes.items()} if shared else {},
+        skip_node_operations=pick.entry.slice.skip_node_operations,
     )
 
 

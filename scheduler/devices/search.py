@@ -5,6 +5,7 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
+from scheduler.devices.picks import attribute_error
 from scheduler.devices.pools import INVALID
 from scheduler.devices.requests import MAX_RESULTS, AllocationError
 from scheduler.devices.solver import Solver
@@ -40,7 +41,8 @@ class Search(Walk):
         plan = allocator.plan(self.claims, self.requests)
         problem, outcome = allocator.solve(plan, self.node, self.views, self._tick)
         if outcome.culprit is not None:  # The error of a selector or a capacity is raised while it is evaluated again.
-            raise constraint_error(*self._candidates([outcome.culprit]))
+            (culprit,) = self._candidates([outcome.culprit])
+            raise attribute_error(culprit.entry, outcome.attribute) if outcome.attribute else constraint_error(culprit)
         if outcome.error:
             raise AllocationError(outcome.error)
         if outcome.picks is None and self.rejections is not None:

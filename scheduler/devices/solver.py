@@ -10,14 +10,15 @@ It walks the same tree as `walk.py`, and skips only branches that hold neither a
 from __future__ import annotations
 
 import inspect
-from functools import cached_property, partial
+from functools import partial
 from operator import sub
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
 
+from scheduler.devices.constraints import Allowed, Constraints
 from scheduler.devices.counting import Need, is_hopeless
-from scheduler.devices.masks import indices
+from scheduler.devices.masks import indices, union_of
 from scheduler.devices.requests import MAX_RESULTS, TOO_MANY_DEVICES, TOO_MANY_REQUESTS, TooManyDevicesError
 
 if TYPE_CHECKING:
@@ -42,8 +43,8 @@ Pick = tuple["Option", int]
 class _State(msgspec.Struct, frozen=True, gc=False):
     """The result of the picks so far.
 
-    `taken` has the devices of all claims, `own` those of the current claim, and `size` the number of its picks. `free`
-    follows the problem's accounts, `rooms` its rooms, and `allowed` has the devices that each constraint still allows.
+    `taken` has the devices that all claims have taken, `own` those that the current claim has, even passively, and
+    `size` the number of its picks. `free` follows the problem's accounts, and `rooms` its rooms.
     """
 
     taken: int
@@ -51,31 +52,35 @@ class _State(msgspec.Struct, frozen=True, gc=False):
     size: int
     free: tuple[int, ...]
     rooms: tuple[tuple[int, ...], ...]
-    allowed: tuple[int, ...]
+    allowed: Allowed
 
 
 class _Effects(NamedTuple):
-    """A device's account, need and guards, which are 0 without counters, and the devices that each constraint keeps."""
+    """A device's account, need and guards, which are 0 without counters."""
 
     account: int
     need: int
     guards: int
-    keeps: list[int]
 
 
 class Outcome(NamedTuple):
     """The devices in the order of their requests, or None.
 
-    An `error` with a `culprit` is about that device, and its text does not name the claim.
+    An `error` with a `culprit` is about that device, and its text does not name the claim. `attribute` is set if a
+    constraint cannot read the device's value of it.
     """
 
     picks: tuple[Pick, ...] | None = None
     error: str = ""
     culprit: Pick | None = None
+    attribute: str = ""
 
 
 class _DeviceError(Exception):
     """The search reached a device that it cannot evaluate, or that a request for all devices cannot add."""
+
+    def __init__(self, option: Option, device: int, attribute: str = "") -> None:
+        self.outcome = Outcome(None, "a device cannot be evaluated", (option, device), attribute)
 
 
 class Solver:
@@ -86,6 +91,8 @@ class Solver:
         self._problem = problem
         self._steps = plan.steps[:end]
         self._offers = problem.offers
+        self._candidates = union_of(offer.devices for offer in problem.offers)
+        self._constraints = Constraints(plan.constraints, problem.values, self._candidates.bit_length())
         self._exclusive = ~problem.shared
         self._refunds = any(account.ledger.refunds for account in problem.accounts)
         slots = {device: slot for slot, (device, _) in enumerate(problem.rooms)}
@@ -116,10 +123,8 @@ class Solver:
 
     def _search(self) -> Generator[None, None, None]:
         problem = self._problem
-        present = [sum(values.groups) | values.unreadable for values in problem.values]
-        allowed = tuple([present[constraint.attribute] for constraint in self._plan.constraints])
         free, rooms = tuple([each.free for each in problem.accounts]), tuple([room for _, room in problem.rooms])
-        state = _State(0, 0, 0, free, rooms, allowed)
+        state = _State(0, 0, 0, free, rooms, self._constraints.start)
         if not self._horizons:
             self._outcome = Outcome(error=TOO_MANY_DEVICES)
             return
@@ -127,7 +132,7 @@ class Solver:
         try:
             found = not self._is_hopeless([], 0, state, self._possible) and (yield from self._step(0, state))
         except _DeviceError as exc:
-            self._outcome = Outcome(error="a device cannot be evaluated", culprit=exc.args)
+            self._outcome = exc.outcome
         except TooManyDevicesError:
             self._outcome = Outcome(error=TOO_MANY_DEVICES)
         except RecursionError:
@@ -156,7 +161,8 @@ class Solver:
                 continue
             try:
                 if option.count:
-                    branch = self._pick(option, offer.devices & self._possible | offer.errors, needed, state)
+                    devices = offer.devices if option.passive else offer.devices & self._possible
+                    branch = self._pick(option, devices | offer.errors, needed, state)
                 else:
                     branch = self._pick_all(option, state)
                 if (yield from branch):
@@ -171,8 +177,8 @@ class Solver:
         return False
 
     def _pick(self, option: Option, rest: int, needed: int, state: _State) -> _Branch:
-        errors = self._offers[option.criteria].errors
-        rest &= ~((state.own if option.admin else state.taken) & self._exclusive)
+        errors = self._offers[option.criteria].errors | self._constraints.failing(option.constraints)
+        rest &= ~self._excluded(option, state)
         for number in option.constraints:
             rest &= state.allowed[number] | errors
         counted = False
@@ -181,7 +187,8 @@ class Solver:
             rest ^= bit
             device = bit.bit_length() - 1
             if bit & errors:
-                raise _DeviceError(option, device)
+                self._raise_if_reached(option, device, state)
+                continue
             self.tries += 1
             if not self.tries % _TRIES_PER_TICK:
                 yield
@@ -199,20 +206,21 @@ class Solver:
                 rest &= ~self._twins_of(device) | state.taken
             if rest and not counted and self.tries >= self._next_count and self._horizons[option.step] > option.step:
                 counted = True
-                need = Need(rest, needed, not option.admin and not rest & self._problem.shared, option.constraints)
-                if self._is_hopeless([need], option.step + 1, state, self._fitting(state)):
+                fitting, exclusive = self._fitting(state), not option.admin and not rest & self._problem.shared
+                need = Need(rest if option.passive else rest & fitting, needed, exclusive, option.constraints)
+                if self._is_hopeless([need], option.step + 1, state, fitting):
                     return False
         return False
 
     def _pick_all(self, option: Option, state: _State) -> _Branch:
         offer = self._offers[option.criteria]
         for device in indices(offer.devices):
-            if (offer.blocked | (state.own if option.admin else state.taken) & self._exclusive) >> device & 1:
+            if (offer.blocked | self._excluded(option, state)) >> device & 1:
                 return False
-            if not all(state.allowed[number] >> device & 1 for number in option.constraints):
-                if self._charge(device, state) is None:
+            if (obstacle := self._constraints.obstacle(state.allowed, option.constraints, device)) is not None:
+                if not option.passive and self._charge(device, state) is None:
                     return False
-                raise _DeviceError(option, device)
+                raise _DeviceError(option, device, self._unreadable(obstacle, device))
             if (after := self._take(option, device, state)) is None:
                 return False
             state = after
@@ -224,10 +232,27 @@ class Solver:
         self._picks += [(option, device) for device in indices(offer.devices)][::-1]
         return True
 
+    def _excluded(self, option: Option, state: _State) -> int:
+        return (state.own if option.admin else state.own | state.taken) & self._exclusive
+
+    def _raise_if_reached(self, option: Option, device: int, state: _State) -> None:
+        """Raise a device's error. That of a constraint is raised only if all earlier checks pass."""
+        if self._offers[option.criteria].errors >> device & 1:
+            raise _DeviceError(option, device)
+        obstacle = self._constraints.obstacle(state.allowed, option.constraints, device)
+        if (attribute := self._unreadable(obstacle, device)) and self._take(option, device, state) is not None:
+            raise _DeviceError(option, device, attribute)
+
+    def _unreadable(self, constraint: int | None, device: int) -> str:
+        """Return the attribute of a constraint if its value on a device is an error, or else ""."""
+        if constraint is None or not self._constraints.failing([constraint]) >> device & 1:
+            return ""
+        return list(self._plan.attributes)[self._plan.constraints[constraint].attribute]
+
     def _take(self, option: Option, device: int, state: _State) -> _State | None:
         """Return the state with one more device, or None if a counter or its capacity does not suffice."""
         free, rooms, allowed = state.free, state.rooms, state.allowed
-        if free:
+        if free and not option.passive:
             if (charged := self._charge(device, state)) is None:
                 return None
             free = charged
@@ -240,15 +265,14 @@ class Solver:
             if not bit & self._exclusive:
                 rooms = (*rooms[:slot], left, *rooms[slot + 1 :])
         if option.constraints:
-            narrowed, keeps = list(allowed), self._effects_of(device).keeps
-            for number in option.constraints:
-                narrowed[number] &= keeps[number]
-            allowed = tuple(narrowed)
-        return _State(state.taken | bit, state.own | bit, state.size + 1, free, rooms, allowed)
+            allowed = self._constraints.after(allowed, option.constraints, device)
+        return _State(
+            state.taken if option.passive else state.taken | bit, state.own | bit, state.size + 1, free, rooms, allowed
+        )
 
     def _charge(self, device: int, state: _State) -> tuple[int, ...] | None:
         """Return the counters after a pick, or None if one is overdrawn. A shared device takes them only once."""
-        account, need, guards, _ = self._effects_of(device)
+        account, need, guards = self._effects_of(device)
         free = state.free
         if not guards or (self._problem.counted | state.taken & self._problem.shared) >> device & 1:
             return free
@@ -262,14 +286,7 @@ class Solver:
         for index, (ledger, _, offset) in enumerate(self._problem.accounts):
             if device >= offset and ledger.consumers >> (device - offset) & 1:
                 charge = index, ledger.needs[device - offset], ledger.guards
-        # kube-scheduler accepts a value that it cannot read only on the first device of a constraint.
-        values = self._problem.values
-        same = [next((group for group in each.groups if group >> device & 1), 0) for each in values]
-        keeps = [
-            ~(same[attribute] | values[attribute].unreadable) if distinct else same[attribute]
-            for attribute, distinct in self._plan.constraints
-        ]
-        effects = self._effects[device] = _Effects(*charge, keeps)
+        effects = self._effects[device] = _Effects(*charge)
         return effects
 
     # Skipping branches.
@@ -285,7 +302,8 @@ class Solver:
             for option in options:
                 offer = self._offers[option.criteria]
                 counts.append(option.count or offer.devices.bit_count())
-                risky = risky or bool(offer.errors or (not option.count and option.constraints and offer.devices))
+                failing = self._constraints.failing(option.constraints) if option.count else -1
+                risky = risky or bool(offer.errors or (option.constraints and offer.devices & failing))
             fewest, most = fewest + min(counts, default=0), most + max(counts, default=0)
             if fewest > MAX_RESULTS:
                 return []
@@ -295,9 +313,8 @@ class Solver:
 
     def _is_hopeless(self, current: list[Need], start: int, state: _State, fitting: int) -> bool:
         """Count the devices for the rest of the current request, and for the steps from `start` to the horizon."""
-        needs = [need._replace(devices=need.devices & fitting) for need in current]
         end = min(self._horizons[start], start + _LOOKAHEAD)
-        needs += [self._need(step.options, state, fitting) for step in self._steps[start:end]]
+        needs = current + [self._need(step.options, state, fitting) for step in self._steps[start:end]]
         most = partial(self._most, state.free) if state.free and not self._refunds else int.bit_count
         if is_hopeless(needs, self._plan.constraints, self._problem.values, most):
             return True
@@ -309,9 +326,8 @@ class Solver:
         union, fewest, admin, common = 0, MAX_RESULTS, False, None
         for option in options:
             offer = self._offers[option.criteria]
-            devices = (
-                offer.devices & fitting & ~(offer.blocked | (0 if option.admin else state.taken & self._exclusive))
-            )
+            devices = offer.devices if option.passive else offer.devices & fitting
+            devices &= ~(offer.blocked | (0 if option.admin else state.taken & self._exclusive))
             for number in option.constraints:
                 devices &= state.allowed[number]
             if devices.bit_count() >= (needed := option.count or offer.devices.bit_count() or 1):
@@ -334,13 +350,6 @@ class Solver:
             total -= own.bit_count() - ledger.most(own, left)
         return total
 
-    @cached_property
-    def _candidates(self) -> int:
-        union = 0
-        for offer in self._offers:
-            union |= offer.devices
-        return union
-
     def _twins_of(self, device: int) -> int:
         """Return the devices that can take a device's place. There are none if the order of the picks matters."""
         twins = self._twins.get(device)
@@ -358,6 +367,6 @@ class Solver:
         for mask in (*masks, *(group for values in problem.values for group in values.groups)):
             twins &= mask if mask >> device & 1 else ~mask
         for other in indices(twins) if problem.accounts else ():
-            if self._effects_of(other)[:3] != self._effects_of(device)[:3]:
+            if self._effects_of(other) != self._effects_of(device):
                 twins ^= 1 << other
         return twins

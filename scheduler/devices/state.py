@@ -8,6 +8,7 @@ from scheduler.devices import classes
 from scheduler.devices.allocator import Allocator
 from scheduler.devices.inventory import Inventory
 from scheduler.devices.node_groups import NodeGroups
+from scheduler.devices.rules import BASE_RULES, Rules
 from scheduler.devices.selectors import SelectorCache
 from scheduler.devices.usage import Usage
 
@@ -22,8 +23,9 @@ class Devices:
     def __init__(self, state: ClusterState) -> None:
         self.objects = state.objects
         self.nodes = state.nodes
-        self.inventory = Inventory(state.objects)
-        self.usage = Usage(state.objects)
+        self.rules: Rules = state.indexes.get(Rules, BASE_RULES)
+        self.inventory = Inventory(state.objects, self.rules)
+        self.usage = Usage(state.objects, self.rules)
         self.groups = NodeGroups(state.nodes, self.inventory, self.usage)
         self.selectors = SelectorCache()
         self.allocator = Allocator(self.usage, self.selectors)
@@ -31,6 +33,13 @@ class Devices:
     def class_named(self, name: str) -> DeviceClass | None:
         """Return a DeviceClass, or None."""
         return self.objects.get(classes.KIND, "", name)
+
+
+def set_rules(state: ClusterState, rules: Rules) -> None:
+    """Choose the rules of a cluster state, before its first scheduling cycle. Indexes with other rules are dropped."""
+    if state.indexes.get(Rules, BASE_RULES) != rules:
+        state.indexes[Rules] = rules
+        state.indexes.pop(Devices, None)
 
 
 def devices_of(state: ClusterState) -> Devices:

@@ -5,15 +5,17 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from scheduler.api.quantity import QuantityError
-from scheduler.devices.capacity import nanos
+from scheduler.devices.capacity import nanos, other_spelling, without_shadowed
 from scheduler.devices.pools import PoolId, consumption
+from scheduler.devices.rules import BASE_RULES
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Mapping
 
     from scheduler.api.devices import AllocationResult, DeviceRequestAllocationResult, ResourceClaim
     from scheduler.cache.objects import Name, ObjectStore
-    from scheduler.devices.pools import Counters, PoolView
+    from scheduler.devices.pools import Counters, PoolDevice, PoolView
+    from scheduler.devices.rules import Rules
 
 CLAIMS: Final = "ResourceClaim"
 HOLDS: Final = "ResourceClaimHold"
@@ -21,11 +23,15 @@ HOLDS: Final = "ResourceClaimHold"
 
 
 class Use(NamedTuple):
-    """One claim's use of a device. `consumed` is None unless it is a share. `stored` is false until it is written."""
+    """One claim's use of a device. `consumed` is None unless it is a share. `stored` is false until it is written.
+
+    `records_counters` is true if it has `consumedCounters`, so that the slices do not tell what it takes.
+    """
 
     claim: Name
     consumed: tuple[tuple[str, int], ...] | None
     stored: bool
+    records_counters: bool = False
 
 
 PoolUses = dict[str, list[Use]]
@@ -39,8 +45,9 @@ class Usage:
     set. `on_stored` receives each claim whose stored allocation is new.
     """
 
-    def __init__(self, objects: ObjectStore) -> None:
+    def __init__(self, objects: ObjectStore, rules: Rules = BASE_RULES) -> None:
         self._objects = objects
+        self._rules = rules
         self._counted: dict[Name, tuple[AllocationResult, bool]] = {}
         self._pools: dict[PoolId, PoolUses] = {}
         self.version = 0
@@ -68,7 +75,7 @@ class Usage:
         if old is not None:
             self._remove(name, old[0])
         if new is not None:
-            for pool_id, device, use in uses_of(name, new[0], stored=new[1]):
+            for pool_id, device, use in uses_of(name, new[0], stored=new[1], rules=self._rules):
                 self._pools.setdefault(pool_id, {}).setdefault(device, []).append(use)
                 self._touch(pool_id)
         if claim is not None and stored is not None:
@@ -89,22 +96,37 @@ class Usage:
             self.changed.add(pool_id)
 
 
-def uses_of(claim: Name, allocation: AllocationResult, *, stored: bool = True) -> list[tuple[PoolId, str, Use]]:
+def uses_of(
+    claim: Name, allocation: AllocationResult, *, stored: bool = True, rules: Rules = BASE_RULES
+) -> list[tuple[PoolId, str, Use]]:
     """Return (pool, device name, use) for each result of an allocation. Admin access does not use a device."""
     return [
-        (PoolId(result.driver, result.pool), result.device, Use(claim, _consumed(result), stored))
+        (
+            PoolId(result.driver, result.pool),
+            result.device,
+            Use(claim, _consumed(result, rules), stored, bool(result.consumed_counters)),
+        )
         for result in allocation.devices.results
         if not result.admin_access
     ]
 
 
-def total_consumed(uses: Iterable[Use]) -> dict[str, int]:
-    """Return the capacity that the shares among these uses consume, in billionths."""
+def total_consumed(uses: Iterable[Use], entry: PoolDevice | None = None) -> dict[str, int]:
+    """Return the capacity that the shares among these uses consume, in billionths, by the names that `entry` has."""
     total: dict[str, int] = {}
     for use in uses:
         for name, amount in use.consumed or ():
             total[name] = total.get(name, 0) + amount
+    if entry is not None and entry.rules.qualified_capacities:
+        for name in total.keys() - entry.device.capacity.keys():
+            if (own := other_spelling(name, entry.pool.driver)) in entry.device.capacity:
+                total[own] = total.get(own, 0) + total.pop(name)
     return total
+
+
+def records_counters(uses: PoolUses) -> bool:
+    """Return whether some use takes amounts from a pool's counters that its slices do not tell."""
+    return any(use.records_counters for own in uses.values() for use in own)
 
 
 def free_counters(view: PoolView, uses: Mapping[str, object]) -> Counters:
@@ -117,10 +139,13 @@ def free_counters(view: PoolView, uses: Mapping[str, object]) -> Counters:
     return free
 
 
-def _consumed(result: DeviceRequestAllocationResult) -> tuple[tuple[str, int], ...] | None:
+def _consumed(result: DeviceRequestAllocationResult, rules: Rules) -> tuple[tuple[str, int], ...] | None:
     if result.share_id is None:
         return None
     try:
-        return tuple(sorted((name, nanos(amount)) for name, amount in result.consumed_capacity.items()))
+        amounts = {name: nanos(amount) for name, amount in result.consumed_capacity.items()}
     except QuantityError:
         return None  # An unreadable share takes the whole device.
+    if rules.refuses_negatives and min(amounts.values(), default=0) < 0:
+        return None  # kube-scheduler then allocates no device at all, which would let one claim stall every tenant.
+    return tuple(sorted((without_shadowed(amounts, result.driver) if rules.qualified_capacities else amounts).items()))

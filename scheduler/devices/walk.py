@@ -7,9 +7,12 @@ k8s.io/dynamic-resource-allocation/structured/internal/incubating/allocator_incu
 from __future__ import annotations
 
 import math
+from functools import cached_property
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from scheduler.devices.picks import Candidate, Picks
+from scheduler.devices.barriers import barriers
+from scheduler.devices.masks import indices
+from scheduler.devices.picks import Candidate, Picks, values_of
 from scheduler.devices.requests import (
     ALL,
     MAX_RESULTS,
@@ -19,6 +22,7 @@ from scheduler.devices.requests import (
     Cause,
     Rejection,
     TooManyDevicesError,
+    UnusablePoolError,
     alternatives,
     validate,
 )
@@ -81,7 +85,7 @@ class Walk:
     def prepare(self) -> None:
         """Fill in `requests`, and validate the claims on this node. Raises AllocationError."""
         for index, claim in enumerate(self.claims):
-            self.requests.append(alternatives(claim, index, self._devices.class_named))
+            self.requests.append(alternatives(claim, index, self._devices.class_named, self._devices.rules))
             validate(claim, self.requests[-1], self.needed)
 
     def walk(self, claim: int = 0, index: int = 0, steps: float = math.inf) -> bool | None:
@@ -177,7 +181,12 @@ class Walk:
             raise AllocationError(candidate.error)
         if rejection := candidate.rejection or picks.check_counters(candidate):
             return rejection
-        rejection = picks.check_constraints(candidate)
+        try:
+            rejection = picks.check_constraints(candidate)
+        except AllocationError:  # For an exact count, kube-scheduler checks the capacity first.
+            if request.spec.allocation_mode != ALL and (rejection := picks.check_capacity(candidate)):
+                return rejection
+            raise
         if rejection is not None and request.spec.allocation_mode == ALL:
             raise constraint_error(candidate)
         return rejection or picks.check_capacity(candidate)
@@ -195,15 +204,13 @@ class Walk:
         found = []
         for view in self.views:
             if view.state:
-                raise AllocationError(
-                    f"{request.where}: asks for all devices, but resource pool {view.id} is currently {view.state}"
-                )
+                raise UnusablePoolError(request, view)
             for entry in view.devices:
                 consumes = self._select(request, entry)
                 if isinstance(consumes, Rejection):
                     self._note(request, entry, consumes)
                 else:
-                    rejection = _IN_USE if self._is_in_use(request, entry) else request.check_taints(entry)
+                    rejection = _IN_USE if self._is_in_use(request, entry) else self._refusal(request, entry)
                     found.append(Candidate(request, entry, view, consumes, rejection=rejection))
         return _Choices(found, len(found))
 
@@ -216,7 +223,7 @@ class Walk:
                 if isinstance(candidate, Rejection):
                     self._note(request, entry, candidate)
                     continue
-                if candidate.error:
+                if candidate.error or _has_failing_value(request, entry):
                     last_error = len(found)
                 found.append(candidate)
         return _Choices(found, request.spec.count or 1, last_error)
@@ -231,10 +238,22 @@ class Walk:
             return _IN_USE if in_use else Candidate(request, entry, view, error=str(exc))
         if isinstance(consumes, Rejection):
             return consumes
-        return _IN_USE if in_use else request.check_taints(entry) or Candidate(request, entry, view, consumes)
+        return _IN_USE if in_use else self._refusal(request, entry) or Candidate(request, entry, view, consumes)
 
     def _select(self, request: Request, entry: PoolDevice) -> dict[str, str] | Rejection:
         return request.check_selectors(entry, self.node, self._devices.selectors, self._tick) or request.consumes(entry)
+
+    def _refusal(self, request: Request, entry: PoolDevice) -> Rejection | None:
+        return self._barred.get(entry) or request.check_taints(entry)
+
+    @cached_property
+    def _barred(self) -> dict[PoolDevice, Rejection]:
+        return {
+            view.devices[index]: rejection
+            for view in self.views
+            for rejection, mask in reversed(barriers(view, self._devices.usage.of(view.id), self.node))
+            for index in indices(mask)
+        }
 
     def _is_in_use(self, request: Request, entry: PoolDevice) -> bool:
         uses = self._devices.usage.of(entry.pool).get(entry.device.name)
@@ -245,6 +264,15 @@ class Walk:
     def _note(self, request: Request, entry: PoolDevice, rejection: Rejection) -> None:
         if self.rejections is not None:
             self.rejections.setdefault(request, {}).setdefault(entry, rejection)
+
+
+def _has_failing_value(request: Request, entry: PoolDevice) -> bool:
+    """Return whether some constraint of a request would fail with an error on a device."""
+    return entry.rules.parsed_attributes and any(
+        values_of(entry, each.match_attribute or each.distinct_attribute or "") == ()
+        for each in request.claim.spec.devices.constraints
+        if request.is_among(each.requests)
+    )
 
 
 def constraint_error(candidate: Candidate) -> AllocationError:

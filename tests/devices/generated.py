@@ -2,14 +2,17 @@
 
 import copy
 
+from msgspec.structs import replace
+
+from scheduler.api.devices import DeviceAttribute, ResourceSlice, Unread
 from tests.fakes.devices import DRIVER, allocated, claim, exactly, first_available, model_is, resource_slice
 
 NODES = "abc"
 _FEATURES = ("admin", "all", "alternatives", "counters", "errors", "large", "lists", "refunds", "shares", "taints")
 
 
-def generate(r):
-    """Return the objects of a cluster, and some lists of claims."""
+def generate(r, *, newer=False):
+    """Return the objects of a cluster, and some lists of claims. With `newer`, they use what Kubernetes 1.38 adds."""
     features = {name for name in _FEATURES if r.random() < (0.5 if name == "counters" else 0.25)}
 
     def uses(name, probability):
@@ -19,7 +22,24 @@ def generate(r):
     counters = [{"name": name, "counters": _amounts(r, 2, 6, "xy")} for name in ("p", "q")]
     objects = [each for node in NODES for each in _node(r, node, copy.deepcopy(devices), counters)]
     claim_sets = [[_claim(r, uses, f"c{index}") for index in range(r.choice([1, 1, 2]))] for _ in range(3)]
-    return objects, claim_sets
+    return [_with_newer_fields(r, each) for each in objects] if newer else objects, claim_sets
+
+
+def _with_newer_fields(r, item):
+    if not isinstance(item, ResourceSlice):
+        return item
+    devices = []
+    for device in item.spec.devices:
+        attributes = dict(device.attributes)
+        if "numa" in attributes and not attributes["numa"].is_single:
+            attributes["numa"] = DeviceAttribute(ints=tuple(r.sample(range(4), r.randint(1, 3))))
+        if r.random() < 0.3:
+            attributes["root"] = DeviceAttribute(ints=tuple(r.sample(range(3), 2)))
+        capacity = {f"{DRIVER}/m": device.capacity["m"]} if r.random() < 0.2 else device.capacity
+        own = {"cpu": Unread()} if r.random() < 0.03 else {}
+        devices.append(replace(device, attributes=attributes, capacity=capacity, node_allocatable_resources=own))
+    skipped = ("*",) if r.random() < 0.2 else ()
+    return replace(item, spec=replace(item.spec, devices=tuple(devices), skip_node_operations=skipped))
 
 
 def _amounts(r, low, high, names):

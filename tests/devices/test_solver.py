@@ -6,13 +6,20 @@ import pytest
 
 from scheduler.devices import solver
 from scheduler.devices.requests import AllocationError
+from scheduler.devices.rules import BASE_RULES
 from scheduler.devices.search import Search
 from scheduler.devices.state import devices_of
 from scheduler.devices.walk import Walk
 from tests.devices.generated import NODES, generate
-from tests.fakes.devices import DRIVER, claim, cluster_with, exactly, gpu, resource_slice, selectors
+from tests.fakes.devices import DRIVER, claim, cluster_with, exactly, gpu, resource_slice, rules_at, selectors
 
 CASES = 400
+RULES = {
+    "1.37": BASE_RULES,
+    "1.38": rules_at(38),
+    "1.38 without lists": rules_at(38, DRAListTypeAttributes=False),
+    "1.37 with its gates": rules_at(37, DRAListTypeAttributes=True, DRAOptionalNodeOperations=True),
+}
 
 
 def result(search, run):
@@ -24,10 +31,10 @@ def result(search, run):
     return picks if found else found
 
 
-def results(seed):
+def results(seed, rules=BASE_RULES):
     """Yield the plain and the fast result for each claim set on each node. The plain one is None if it is too slow."""
-    objects, claim_sets = generate(random.Random(seed))
-    cluster, reference = (cluster_with(*objects, nodes=NODES) for _ in range(2))
+    objects, claim_sets = generate(random.Random(seed), newer=rules != BASE_RULES)
+    cluster, reference = (cluster_with(*objects, nodes=NODES, rules=rules, declaring="a") for _ in range(2))
     for claims in claim_sets:
         for row in range(len(NODES)):
             plain = Walk(devices_of(reference), claims, reference.nodes.node(row), lambda: None)
@@ -35,9 +42,9 @@ def results(seed):
             yield result(plain, lambda walk=plain: walk.prepare() or walk.walk(steps=20_000)), result(fast, fast.run)
 
 
-def differs(seed):
+def differs(seed, rules=BASE_RULES):
     try:
-        return any(plain is not None and plain != fast for plain, fast in results(seed))
+        return any(plain is not None and plain != fast for plain, fast in results(seed, rules))
     except AssertionError:  # The search chose a device that does not suit its request.
         return True
 
@@ -50,13 +57,15 @@ def small_limits(monkeypatch):
 
 
 @pytest.mark.usefixtures("small_limits")
-def test_generated_searches_agree_with_the_plain_search():
+@pytest.mark.parametrize("rules", RULES)
+def test_generated_searches_agree_with_the_plain_search(rules):
     kinds = dict.fromkeys((list, bool, str, type(None)), 0)
-    for seed in range(CASES):
-        for plain, fast in results(seed):
+    cases = CASES if rules == "1.37" else CASES // 2 if rules == "1.38" else CASES // 4
+    for seed in range(cases):
+        for plain, fast in results(seed, RULES[rules]):
             kinds[type(plain)] += 1
             assert plain is None or fast == plain, seed
-    assert min(kinds[list], kinds[bool], kinds[str]) > CASES / 4 > kinds[type(None)]
+    assert min(kinds[list], kinds[bool], kinds[str]) > cases / 4 > kinds[type(None)]
 
 
 @pytest.mark.usefixtures("small_limits")
@@ -68,12 +77,28 @@ def test_generated_searches_agree_with_the_plain_search():
         ("ledger.Ledger.most", lambda self, devices, free: min(devices.bit_count(), 1)),
         ("matches._digest", lambda view, reads: view.layout.digest),
         ("problem._free_counters", lambda stock: stock.view.layout.ledger.full),
-        ("problem.is_readable", lambda value: True),
+        ("problem.values_of", lambda entry, name: (0,)),
     ],
 )
 def test_the_comparison_notices_an_unsound_shortcut(monkeypatch, target, fault):
     monkeypatch.setattr(f"scheduler.devices.{target}", fault)
     assert any(map(differs, range(CASES)))
+
+
+@pytest.mark.usefixtures("small_limits")
+@pytest.mark.parametrize(
+    ("rules", "target", "fault"),
+    [
+        ("1.38", "counting.union_of", sum),
+        ("1.38", "constraints.indices", lambda common: ()),
+        ("1.38", "problem.barred", lambda view, uses, node: 0),
+        ("1.38", "solver.Solver._excluded", lambda self, option, state: state.taken & self._exclusive),
+        ("1.38 without lists", "constraints.Constraints.failing", lambda self, numbers: 0),
+    ],
+)
+def test_the_comparison_notices_a_fault_under_newer_rules(monkeypatch, rules, target, fault):
+    monkeypatch.setattr(f"scheduler.devices.{target}", fault)
+    assert any(differs(seed, RULES[rules]) for seed in range(CASES))
 
 
 def test_an_explanation_that_is_cut_short_blames_the_same_request_as_the_plain_search(monkeypatch):

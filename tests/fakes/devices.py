@@ -5,12 +5,25 @@ import asyncio
 from scheduler.api.decode import decode_object
 from scheduler.client.kinds import RESOURCE_CLAIMS
 from scheduler.client.memory import MemoryWriter
+from scheduler.config.features import FeatureGates
+from scheduler.devices.rules import BASE_RULES, rules_of
 from scheduler.devices.search import Search
-from scheduler.devices.state import devices_of
+from scheduler.devices.state import devices_of, set_rules
 from tests.builders import node, pod, state
 from tests.cycle.rig import Rig
 
 DRIVER = "gpu.example.com"
+FEATURE = "DRAOptionalNodeOperations"
+
+
+def rules_at(minor, **gates):
+    """Return the rules of Kubernetes 1.`minor` with these feature gates."""
+    return rules_of(FeatureGates(gates, (1, minor)).enabled, (1, minor))
+
+
+def capable(name):
+    """Return a node that can use slices with `skipNodeOperations`."""
+    return node(name).set("status.declaredFeatures", [FEATURE])
 
 
 def _object(kind, name, metadata=None, **fields):
@@ -97,23 +110,27 @@ def user(name, *claims, builder=None):
     return builder
 
 
-def cluster_with(*objects, nodes="n"):
-    """Return a cluster state with the class "gpu", the objects, and one node for each letter."""
-    cluster = state([node(name) for name in nodes])
+def cluster_with(*objects, nodes="n", rules=BASE_RULES, declaring=""):
+    """Return a cluster state with the class "gpu", the objects, and one node for each letter.
+
+    The nodes in `declaring` are `capable`.
+    """
+    cluster = state([capable(name) if name in declaring else node(name) for name in nodes])
+    set_rules(cluster, rules)
     for each in (device_class(), *objects):
         cluster.set_object(type(each).__name__, each)
     return cluster
 
 
-def searched(objects, *claims, tick=lambda: None, **options):
+def searched(objects, *claims, tick=lambda: None, rules=BASE_RULES, declaring="", **options):
     """Return a search on the node "n" that has not run yet."""
-    cluster = cluster_with(*objects)
+    cluster = cluster_with(*objects, rules=rules, declaring=declaring)
     return Search(devices_of(cluster), claims, cluster.nodes.node(0), tick, **options)
 
 
-def chosen(objects, *claims):
+def chosen(objects, *claims, **options):
     """Return the names of the devices that the claims get on the node "n", or None."""
-    search = searched(objects, *claims)
+    search = searched(objects, *claims, **options)
     return [pick.entry.device.name for picks in search.picks.by_claim for pick in picks] if search.run() else None
 
 

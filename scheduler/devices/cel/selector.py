@@ -108,7 +108,8 @@ class Selector:
         domains: dict[str, dict[str, object]] = {}
         for qualified, entry in entries.items():
             domain, name = qualified.split("/", 1) if "/" in qualified else (driver, qualified)
-            if self.reads is None or name in self.reads:
+            shadowed = qualified == name and f"{driver}/{name}" in entries
+            if not shadowed and (self.reads is None or name in self.reads):
                 try:
                     domains.setdefault(_bounded(domain), {})[_bounded(name)] = convert(entry)
                 except ValueError as error:

@@ -14,7 +14,7 @@ from scheduler.devices.search import Search
 from scheduler.devices.state import devices_of
 from scheduler.framework.explain.trials import with_objects
 from scheduler.plugins.dynamic_resources.budget import Budget, SearchTimeoutError
-from scheduler.plugins.dynamic_resources.evaluation import Verdict
+from scheduler.plugins.dynamic_resources.evaluation import SHORTAGES
 from scheduler.plugins.dynamic_resources.kinds import CLAIMS
 from scheduler.plugins.dynamic_resources.plugin import NAME
 
@@ -87,7 +87,7 @@ def shortages(survey: Survey) -> list[Shortage]:
     evaluation, codes = evaluation_of(survey), survey.codes.get(NAME)
     if evaluation is None or codes is None:
         return found
-    rows = np.flatnonzero(survey.live & np.isin(codes, (Verdict.NO_DEVICES, Verdict.INVALID_POOL)))
+    rows = np.flatnonzero(survey.live & np.isin(codes, SHORTAGES))
     rows = rows[np.argsort(survey.obstacles[rows], kind="stable")]
     evaluation.devices.groups.sync()
     alike: dict[object, list[int]] = {}
@@ -116,7 +116,8 @@ def _shortage(evaluation: Evaluation, rows: list[int], budget: Budget) -> list[S
     for request in search.requests[claim][index]:
         rejected = search.rejections.get(request, {})
         shortfalls.append(Shortfall(request, search.needed(request), total - len(rejected), rejected))
-    return [Shortage(np.array(rows, np.intp), shortfalls, [view for view in search.views if view.state])]
+    unusable = [view for view in search.views if view.state or view.unsupported]
+    return [Shortage(np.array(rows, np.intp), shortfalls, unusable)]
 
 
 def extra_budget(survey: Survey) -> Budget:

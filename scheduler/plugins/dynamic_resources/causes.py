@@ -21,6 +21,7 @@ if TYPE_CHECKING:
 
 _REMOVABLE: Final = (Cause.IN_USE, Cause.TAINT, Cause.CONSTRAINT, Cause.CAPACITY, Cause.SELECTOR)
 """The causes that a search can ignore. If several would each be enough, the earliest is named."""
+_LASTING: Final = (Cause.UNSUPPORTED, Cause.NODE_FEATURE, Cause.COUNTER)
 _MEMO: Final = f"{NAME}/causes"
 
 
@@ -50,7 +51,7 @@ def _searched(probe: Probe, shortfall: Shortfall) -> tuple[Cause, ...]:
     )
     if not needed:
         if not fits_without(_REMOVABLE):
-            return (Cause.COUNTER if Cause.COUNTER in seen else Cause.TAKEN,)
+            return (next((cause for cause in _LASTING if cause in seen), Cause.TAKEN),)
         needed = list(_REMOVABLE)
         for cause in reversed(_REMOVABLE):
             if fits_without(rest := [one for one in needed if one is not cause]):

@@ -8,7 +8,9 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from scheduler.devices.cel_library import selector_problem
+from scheduler.devices.pools import PoolId
 from scheduler.devices.requests import claim_key
+from scheduler.devices.unsupported import NODE_ALLOCATABLE
 from scheduler.plugins.dynamic_resources import extended
 from scheduler.plugins.dynamic_resources.claims import ClaimError, claims_of
 from scheduler.plugins.dynamic_resources.holds import hold_on
@@ -19,6 +21,7 @@ if TYPE_CHECKING:
     from scheduler.cache.objects import ObjectStore
     from scheduler.cache.pods import PodInfo
     from scheduler.cache.shapes import PodShape
+    from scheduler.devices.state import Devices
 
 
 class Demand(msgspec.Struct, frozen=True):
@@ -62,6 +65,16 @@ def demand_of(pod: PodInfo, objects: ObjectStore, *, share_holds: bool = False) 
     if backed and hold_on(extended.claim_for(pod, {})[0], objects) is not None:
         raise ClaimError("the claim for extended resources from the last attempt is being deleted")
     return demand if demand.allocated or demand.unallocated or backed else None
+
+
+def check_allocated(demand: Demand, devices: Devices) -> None:
+    """Raise ClaimError if an allocated device would give the pod resources of its node, which Berth does not count."""
+    for claim, allocation in demand.allocated:
+        for result in allocation.devices.results:
+            pool = devices.inventory.pool(PoolId(result.driver, result.pool))
+            if pool is not None and result.device in pool.node_allocatable:
+                device = f"{pool.id}/{result.device}"
+                raise ClaimError(f"resource claim {claim_key(claim)}: device {device} uses {NODE_ALLOCATABLE.clause}")
 
 
 def _allocation(claim: ResourceClaim, objects: ObjectStore, *, share_holds: bool) -> AllocationResult | None:

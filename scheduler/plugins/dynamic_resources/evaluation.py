@@ -13,13 +13,16 @@ import numpy.typing as npt
 from scheduler.api.nodeaffinity import compile_node_selector
 from scheduler.cache.nodes import NodeView
 from scheduler.concurrency.allowance import is_time_shared, spend
+from scheduler.devices.barriers import NODE_FEATURE, field_in_the_way
 from scheduler.devices.cel_library import cel_problem, selector_problem
 from scheduler.devices.pools import INVALID
-from scheduler.devices.requests import AllocationError, alternatives
+from scheduler.devices.requests import AllocationError, UnusablePoolError, alternatives, claim_key
 from scheduler.devices.results import allocation_of, preference
 from scheduler.devices.search import Search
 from scheduler.devices.state import devices_of
+from scheduler.devices.unsupported import EXTENDED_REQUEST, FIELDS
 from scheduler.framework.status import error, unresolvable
+from scheduler.framework.vector.by_value import ByValue
 from scheduler.framework.vector.node_match import SelectorMatch
 from scheduler.plugins.dynamic_resources import conditions, extended
 from scheduler.plugins.dynamic_resources.budget import Budget, SearchTimeoutError
@@ -39,7 +42,7 @@ if TYPE_CHECKING:
 
 
 class Verdict(enum.IntEnum):
-    """The filter's codes."""
+    """The filter's codes. Higher ones name an unsupported field, or have a message that belongs to one attempt."""
 
     FITS = 0
     NO_DEVICES = 1
@@ -50,14 +53,24 @@ class Verdict(enum.IntEnum):
     ERROR = 6
     TIMEOUT = 7
     NO_CEL_LIBRARY = 8
+    UNUSABLE_POOL = 9
 
 
+_FIELD_CODES: Final = {field: code for code, field in enumerate(FIELDS, 16)}
+_OWN_CODES: Final = range(32, 256)
+SHORTAGES: Final = (Verdict.NO_DEVICES, Verdict.INVALID_POOL, *_FIELD_CODES.values())
+"""The codes of the nodes on which a search ended without the devices."""
 _REJECTIONS: Final[dict[int, Status]] = {
     Verdict.NO_DEVICES: unresolvable("cannot allocate all claims"),
     Verdict.INVALID_POOL: unresolvable("invalid resource pools were encountered"),
     Verdict.ELSEWHERE: unresolvable("resourceclaim not available on the node"),
     Verdict.LEFTOVER: unresolvable("cannot schedule extended resource claim"),
     Verdict.UNKNOWN_RESOURCE: unresolvable("cannot fit resource"),
+    Verdict.UNUSABLE_POOL: unresolvable("a claim asks for all devices, but a resource pool is incomplete or invalid"),
+    **{
+        code: unresolvable(f"cannot allocate all claims: a matching device depends on {field.clause}")
+        for field, code in _FIELD_CODES.items()
+    },
 }
 
 
@@ -78,6 +91,7 @@ class Evaluation:
         self._binding_timeout = binding_timeout
         self._budget: Budget | None = None
         self._failed_rows: dict[int, int] = {}
+        self._messages: list[str] = []
         self.unusable: dict[str, ResourceClaim] = {}
         claims = (*demand.unallocated, *(claim for claim, _ in demand.allocated))
         ranked = any(request.first_available for claim in claims for request in claim.spec.devices.requests)
@@ -96,10 +110,16 @@ class Evaluation:
         codes = np.zeros(len(rows), np.int64)
         for classes, positions in self._variants(rows, codes):
             claims = self._claims(classes)
-            if classes and selector_problem(claims, self.devices.class_named):
+            if problem := self._class_problem(classes):
+                codes[positions] = self._code_for(problem, Verdict.UNKNOWN_RESOURCE)
+            elif classes and selector_problem(claims, self.devices.class_named):
                 codes[positions] = Verdict.NO_CEL_LIBRARY  # Nodes with a device plugin need no selector.
             elif claims:
                 codes[positions] = self._search_all(claims, rows[positions])
+        for claim, allocation in demand.allocated:
+            if claim.status.allocation is None and (lacking := self._lack_feature(allocation, rows)) is not None:
+                problem = f"resource claim {claim_key(claim)} allocation requires {NODE_FEATURE} feature on the node"
+                codes[lacking & (codes != Verdict.UNKNOWN_RESOURCE)] = self._code_for(problem, Verdict.ELSEWHERE)
         fits = codes == Verdict.FITS
         for claim, allocation in demand.allocated:
             if (excluded := fits & ~self._available(claim, allocation, rows)).any():
@@ -116,6 +136,8 @@ class Evaluation:
             return _REJECTIONS[code]
         if code == Verdict.NO_CEL_LIBRARY:
             return unresolvable(cel_problem())
+        if code in _OWN_CODES:
+            return unresolvable(self._messages[code - _OWN_CODES.start])
         row = self._failed_rows[code]
         try:
             if code == Verdict.ERROR:
@@ -146,6 +168,22 @@ class Evaluation:
         return {
             name: each for name, each in self.demand.backed.items() if not table.allocatable[table.lookup(name), row]
         }
+
+    def _code_for(self, message: str, fallback: Verdict) -> int:
+        """Return the code of a rejection with this message, or `fallback` if no code is left."""
+        if message not in self._messages:
+            if len(self._messages) == len(_OWN_CODES):
+                return fallback
+            self._messages.append(message)
+        return _OWN_CODES[self._messages.index(message)]
+
+    def _class_problem(self, classes: dict[str, str]) -> str:
+        for name in classes.values():
+            device_class = self.devices.class_named(name)
+            if device_class is not None and device_class.spec.extended_resource_request is not None:
+                field = EXTENDED_REQUEST
+                return f"device class {name} sets {field.name}, which requires the {field.gate} feature"
+        return ""
 
     def _run(self, search: Search) -> bool:
         start = time.monotonic()
@@ -182,7 +220,10 @@ class Evaluation:
 
     def _search_all(self, claims: Sequence[ResourceClaim], rows: Rows) -> Int64s:
         try:
-            requests = [alternatives(claim, index, self.devices.class_named) for index, claim in enumerate(claims)]
+            requests = [
+                alternatives(claim, index, self.devices.class_named, self.devices.rules)
+                for index, claim in enumerate(claims)
+            ]
             plan = self.devices.allocator.plan(claims, requests)
         except AllocationError:
             return np.full(len(rows), Verdict.ERROR, np.int64)
@@ -190,6 +231,8 @@ class Evaluation:
             self._budget = self._budgets.start(plan.key, self.pod.namespace)
         try:
             codes, scores = self.devices.groups.gather(plan.key, rows, partial(self._search_one, claims, plan))
+            if self.devices.rules.local_pool_errors:
+                self._name_pools(codes, rows)
         except SearchTimeoutError:
             return np.full(len(rows), Verdict.TIMEOUT, np.int64)
         if self.scores is not None:
@@ -201,6 +244,28 @@ class Evaluation:
         found: Int64s = codes
         return found
 
+    def _name_pools(self, codes: Int64s, rows: Rows) -> None:
+        """Give the nodes with an unusable pool a message that names it. The nodes of a group differ in such names."""
+        positions = np.flatnonzero(codes == Verdict.UNUSABLE_POOL)
+        if not len(positions):
+            return
+        groups, budget = self.devices.groups.ids(rows), self._budget or self._budgets.start(None, self.pod.namespace)
+        for _ in _OWN_CODES:
+            own, code = positions[:1], int(Verdict.UNUSABLE_POOL)
+            try:
+                self.search(int(rows[own[0]]), budget).prepare()
+            except UnusablePoolError as exc:
+                code = self._code_for(str(exc), Verdict.UNUSABLE_POOL)
+                if (pool := self.devices.inventory.pool(exc.pool)) is not None and not pool.node:
+                    own = positions[groups[positions] == groups[own[0]]]
+            except AllocationError:  # An earlier claim has too many devices.
+                code = Verdict.ERROR
+            except SearchTimeoutError:
+                return
+            codes[own] = code
+            if not len(positions := np.setdiff1d(positions, own, assume_unique=True)):
+                return
+
     def _search_one(self, claims: Sequence[ResourceClaim], plan: Plan, row: int) -> tuple[int, int]:
         """Return a node's verdict and score. If no other pod waits, the node has a time limit of its own."""
         start = time.monotonic()
@@ -211,6 +276,11 @@ class Evaluation:
         try:
             tick()
             _, outcome = self.devices.allocator.solve(plan, node, views, tick)
+            failed = outcome.picks is None and not outcome.error
+            requests = [each.request for each in plan.criteria] if failed else ()
+            field = field_in_the_way(self.devices, requests, node, views, tick) if failed else None
+        except UnusablePoolError:
+            return Verdict.UNUSABLE_POOL if self.devices.rules.local_pool_errors else Verdict.ERROR, 0
         except AllocationError:
             return Verdict.ERROR, 0
         except SearchTimeoutError:
@@ -221,6 +291,8 @@ class Evaluation:
             spend(self.pod.namespace, time.monotonic() - start)
         if outcome.error:
             return Verdict.ERROR, 0
+        if field is not None:
+            return _FIELD_CODES[field], 0
         if outcome.picks is None:
             return Verdict.INVALID_POOL if any(view.state == INVALID for view in views) else Verdict.NO_DEVICES, 0
         return Verdict.FITS, 0 if self.scores is None else _score(claims, outcome.picks)
@@ -229,9 +301,19 @@ class Evaluation:
         """Return a mask of the rows from which an allocated claim can be used."""
         if conditions.has_failed(claim, self._binding_timeout, time.time()):
             return np.zeros(len(rows), np.bool_)
+        lacking = self._lack_feature(allocation, rows)
+        capable = np.ones(len(rows), np.bool_) if lacking is None else ~lacking
         if allocation.node_selector is None:
-            return np.ones(len(rows), np.bool_)
-        return SelectorMatch(compile_node_selector(allocation.node_selector)).mask(NodeView(self.devices.nodes, rows))
+            return capable
+        selected = SelectorMatch(compile_node_selector(allocation.node_selector))
+        return capable & selected.mask(NodeView(self.devices.nodes, rows))
+
+    def _lack_feature(self, allocation: AllocationResult, rows: Rows) -> npt.NDArray[np.bool_] | None:
+        """Return a mask of the rows whose kubelet would ignore `skipNodeOperations`, or None if no device has it."""
+        if not any(result.skip_node_operations for result in allocation.devices.results):
+            return None
+        lacks = ByValue(lambda declared: NODE_FEATURE not in declared, np.bool_)
+        return lacks.gather(self.devices.nodes.features, rows)
 
 
 def _score(claims: Sequence[ResourceClaim], picks: Sequence[Pick]) -> int:

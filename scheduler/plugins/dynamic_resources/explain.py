@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import numpy as np
 
+from scheduler.devices.barriers import NODE_FEATURE
 from scheduler.devices.requests import ALL, Cause
 from scheduler.framework.explain.interface import FilterExplainer, ScoreExplainer
 from scheduler.framework.explain.wording import Words, count, have, listed
@@ -23,6 +24,7 @@ if TYPE_CHECKING:
 
     from scheduler.api.node import Node
     from scheduler.cache.pods import PodInfo
+    from scheduler.devices.pools import PoolView
     from scheduler.framework.explain.interface import ScorePair, Why
     from scheduler.framework.explain.suggestion import Option
     from scheduler.framework.explain.survey import Rows, Survey
@@ -39,6 +41,7 @@ _SUMMARIES: Final = {
     Cause.TAKEN: "too few devices left for {}",
     Cause.COUNTER: "too little of a shared counter for {}",
     Cause.CONSTRAINT: "no devices that meet the constraints of {}",
+    Cause.NODE_FEATURE: f"no declared feature {NODE_FEATURE}, which the devices for {{}} need",
 }
 _CONDITIONS: Final = {
     Cause.SELECTOR: "match the selectors",
@@ -86,7 +89,7 @@ class DevicesExplainer(FilterExplainer, ScoreExplainer):
             node = survey.state.nodes.name(int(shortage.rows[0]))
             yield from (f"On {node}, {_details(shortfall)}" for shortfall in shortage.shortfalls)
             for pool in shortage.unusable_pools:
-                yield f"On {node}, pool {pool.id.name} of {pool.id.driver} is {pool.state}: {pool.detail}"
+                yield f"On {node}, pool {pool.id.name} of {pool.id.driver} is {_state(pool)}: {pool.detail}"
 
     def suggest(self, survey: Survey) -> Iterator[Option]:
         """Suggest changing a claim, deleting a taint rule, or releasing devices."""
@@ -118,7 +121,11 @@ def _summary(survey: Survey, shortage: Shortage) -> str:
         return f"devices for no alternative of request {name} of claim {first.request.claim.metadata.name}"
     causes = causes_of(survey, shortage)
     if not causes and shortage.unusable_pools:
-        return f"a resource pool that is {shortage.unusable_pools[0].state}"
+        pool = shortage.unusable_pools[0]
+        return f"a resource pool that {f'uses {pool.unsupported.name}' if pool.unsupported else f'is {pool.state}'}"
+    if causes == (Cause.UNSUPPORTED,):
+        fields = {str(subject) for cause, subject in first.rejected.values() if cause is Cause.UNSUPPORTED}
+        return f"devices that depend on {listed(sorted(fields))} for {request}"
     if not causes and not first.relevant:
         return f"no devices of class {first.request.spec.device_class_name}"
     if len(causes) > 1:
@@ -126,6 +133,10 @@ def _summary(survey: Survey, shortage: Shortage) -> str:
     if causes == (Cause.CONSTRAINT,):  # A constraint spans requests, so the one that fails first is arbitrary.
         request = f"claim {first.request.claim.metadata.name}"
     return _SUMMARIES[next(iter(causes), None)].format(request)
+
+
+def _state(pool: PoolView) -> str:
+    return pool.state if pool.unsupported is None else "not used"
 
 
 def _details(shortfall: Shortfall) -> str:

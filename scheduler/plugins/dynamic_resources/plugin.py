@@ -12,7 +12,8 @@ from scheduler.client.memory import MemoryCluster, MemoryWriter
 from scheduler.config.args.dynamic_resources import DynamicResourcesArgs
 from scheduler.config.features import FeatureGates
 from scheduler.devices.requests import AllocationError, claim_key
-from scheduler.devices.state import devices_of
+from scheduler.devices.rules import rules_of
+from scheduler.devices.state import devices_of, set_rules
 from scheduler.framework import names
 from scheduler.framework.arithmetic import normalize
 from scheduler.framework.group import GroupPostFilter
@@ -35,7 +36,7 @@ from scheduler.plugins.dynamic_resources.budget import Budgets
 from scheduler.plugins.dynamic_resources.claim_client import ClaimClient
 from scheduler.plugins.dynamic_resources.claims import ClaimError, claims_of, consumers
 from scheduler.plugins.dynamic_resources.cleanup import Cleanup
-from scheduler.plugins.dynamic_resources.demand import demand_of, needs_devices
+from scheduler.plugins.dynamic_resources.demand import check_allocated, demand_of, needs_devices
 from scheduler.plugins.dynamic_resources.duplicates import DuplicateReporter
 from scheduler.plugins.dynamic_resources.evaluation import Evaluation
 from scheduler.plugins.dynamic_resources.extended import device_resources
@@ -108,6 +109,8 @@ class DynamicResources(
         args = (args or DynamicResourcesArgs()).defaulted(FeatureGates())
         assert args.filter_timeout is not None
         assert args.binding_timeout is not None
+        self._rules = rules_of(handle.feature_enabled, handle.release)
+        set_rules(handle.state, self._rules)
         self._objects = handle.state.objects
         self._for_groups = for_groups
         self._pod_groups = handle.feature_enabled("GenericWorkload")
@@ -322,12 +325,13 @@ class DynamicResources(
 
     def events_to_register(self) -> Sequence[EventHint]:
         """Register for new nodes, classes and slices, for changed claims and for removed taint rules."""
-        return DeviceHints(self._objects).events()
+        return DeviceHints(self._objects, self._rules).events()
 
     def _evaluate(self, cycle: Cycle) -> Evaluation | None:
         demand = demand_of(cycle.pod, cycle.state.objects, share_holds=self._is_member(cycle.pod))
         if demand is None:
             return None
+        check_allocated(demand, devices_of(cycle.state))
         return Evaluation(cycle.pod, demand, cycle.state, self._budgets, self._binding_timeout)
 
     def _is_member(self, pod: PodInfo) -> bool:

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from scheduler.devices.barriers import NODE_FEATURE
 from scheduler.devices.requests import Cause, expression_of
+from scheduler.devices.unsupported import BY_NAME, SKIP_NODE_OPERATIONS
 from scheduler.plugins.dynamic_resources.extended import UNWRITTEN
 
 if TYPE_CHECKING:
@@ -17,6 +19,7 @@ _PLAIN: Final = {
     Cause.OTHER_NODE: "attached to another node",
     Cause.IN_USE: "in use",
     Cause.TAKEN: "needed for another request of the pod",
+    Cause.NODE_FEATURE: f"in a slice with {SKIP_NODE_OPERATIONS.name}, and the node does not declare {NODE_FEATURE}",
 }
 
 
@@ -35,11 +38,12 @@ def rejection_text(request: Request, entry: PoolDevice, rejection: Rejection) ->
     if cause in _PLAIN:
         return _PLAIN[cause]
     if isinstance(subject, str):
-        counter_set, _, counter = subject.partition("/")
-        wanted = request.spec.capacity.requests.get(subject) if request.spec.capacity else None
+        if cause is Cause.UNSUPPORTED:
+            return f"withheld because of {BY_NAME[subject].clause}"
         if cause is Cause.COUNTER:
+            counter_set, _, counter = subject.partition("/")
             return f"short of counter {counter} in counter set {counter_set}"
-        return f"unable to provide {wanted or 'the default amount'} of capacity {subject}"
+        return f"unable to provide {request.wanted(entry).get(subject) or 'the default amount'} of capacity {subject}"
     if cause is Cause.TAINT:
         return f"tainted with {taint_text(entry.taints[subject])}"
     if cause is Cause.CONSTRAINT:

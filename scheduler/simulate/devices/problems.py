@@ -1,4 +1,4 @@
-"""Finds the pods that wait for a claim forever, and those that run without their devices being counted."""
+"""Finds pods that wait for a claim forever or run without their devices being counted, and unsupported fields."""
 
 from __future__ import annotations
 
@@ -6,8 +6,9 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from scheduler.api.conditions import is_terminal, is_terminating
-from scheduler.client.kinds import DEVICE_CLASSES, NODES, PODS, RESOURCE_CLAIMS
+from scheduler.client.kinds import DEVICE_CLASSES, NODES, PODS, RESOURCE_CLAIMS, RESOURCE_SLICES
 from scheduler.devices.cel_library import cel_problem, selector_problem
+from scheduler.devices.unsupported import fields_of
 from scheduler.framework.vector.device_classes import IMPLICIT_PREFIX
 from scheduler.simulate.devices.claims import claim_names, creation_failure, used_claims
 from scheduler.simulate.findings import Finding, FindingKind, abbreviated
@@ -19,6 +20,8 @@ if TYPE_CHECKING:
     from scheduler.api.devices import DeviceClass
     from scheduler.api.objects import Pod
     from scheduler.client.memory import MemoryCluster
+    from scheduler.devices.rules import Rules
+    from scheduler.devices.unsupported import DeviceField
 
 
 def backed_resources(classes: Iterable[DeviceClass]) -> set[str]:
@@ -73,6 +76,19 @@ def claim_findings(cluster: MemoryCluster, ignored_schedulers: Container[str] = 
         )
         findings.append(Finding(FindingKind.NOT_SIMULATED, f"Pod {abbreviated(uncounted)}", message, len(uncounted)))
     return [*findings, *_selector_findings(cluster, ignored_schedulers)]
+
+
+def field_findings(cluster: MemoryCluster, rules: Rules) -> list[Finding]:
+    """Return a finding for each unsupported field of slices, classes and claims, with the objects that use it."""
+    users: dict[tuple[str, DeviceField], list[str]] = {}
+    for item in (*cluster.list(RESOURCE_SLICES), *cluster.list(DEVICE_CLASSES), *cluster.list(RESOURCE_CLAIMS)):
+        for field in fields_of(item, rules):
+            name = "/".join(filter(None, (item.metadata.namespace, item.metadata.name)))
+            users.setdefault((type(item).__name__, field), []).append(name)
+    return [
+        Finding(FindingKind.NOT_SIMULATED, f"{kind} {abbreviated(names)}", f"uses {field.clause}, so {field.effect}")
+        for (kind, field), names in users.items()
+    ]
 
 
 def _selector_findings(cluster: MemoryCluster, ignored_schedulers: Container[str]) -> list[Finding]:

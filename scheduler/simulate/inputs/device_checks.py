@@ -12,6 +12,7 @@ from msgspec.structs import astuple
 from scheduler.api.decode import DecodeError
 from scheduler.api.devices import DeviceClass, DeviceTaintRule, ResourceClaim, ResourceClaimTemplate, ResourceSlice
 from scheduler.api.quantity import QuantityError, parse
+from scheduler.assembly.errors import ManifestError
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
@@ -25,6 +26,7 @@ if TYPE_CHECKING:
         ResourceSliceSpec,
     )
     from scheduler.api.meta import Model
+    from scheduler.devices.rules import Rules
 
 _EFFECTS: Final = ("None", "NoSchedule", "NoExecute")
 
@@ -43,6 +45,18 @@ def check_device_object(item: Model) -> None:
         _check_selectors(item.spec.selectors, "spec")
     elif isinstance(item, DeviceTaintRule):
         _check_taint(item.spec.taint, "spec.taint")
+
+
+def check_list_attributes(slices: Iterable[ResourceSlice], rules: Rules) -> None:
+    """Raise ManifestError if a new slice has a list while the gate is off. A cluster may have stored one earlier."""
+    for item in () if rules.list_attributes else slices:
+        for path, device in _each(() if item.metadata.creation_timestamp else item.spec.devices, "spec.devices"):
+            for name, attribute in device.attributes.items():
+                if not attribute.is_single:
+                    raise ManifestError(
+                        f"ResourceSlice {item.metadata.name}: {path}.attributes[{name}]: a list needs the feature gate "
+                        "DRAListTypeAttributes, which is on by default with --emulated-version=1.38"
+                    )
 
 
 def _require(condition: object, path: str, detail: str = "missing") -> None:
@@ -134,9 +148,10 @@ def _check_slice(spec: ResourceSliceSpec, *, stored: bool) -> None:
         # A cluster may store attributes and effects of types that are not read.
         if not stored:
             for name, attribute in device.attributes.items():
-                given = sum(value is not None for value in astuple(attribute))
-                detail = "set exactly one of int, bool, string and version"
-                _require(given == 1 and attribute.is_single, f"{here}.attributes[{name}]", detail)
+                given = [value for value in astuple(attribute) if value is not None]
+                detail = "set exactly one of int, bool, string and version, or a list of one of them"
+                _require(len(given) == 1, f"{here}.attributes[{name}]", detail)
+                _require(given != [()], f"{here}.attributes[{name}]", "a list must not be empty")
             for below, taint in _each(device.taints, f"{here}.taints"):
                 _check_taint(taint, below)
 
