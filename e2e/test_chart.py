@@ -220,7 +220,7 @@ def test_a_digest_wins_over_the_tag(helm: Helm) -> None:
 
 def test_the_image_is_made_for_what_the_chart_does_with_it(helm: Helm) -> None:
     image = (ROOT / "Dockerfile").read_text()
-    pod = pod_template(helm.render())["spec"]
+    pod = pod_template(helm.render("--set=defaultIds=true"))["spec"]
     user = pod["securityContext"]
     assert f"\nUSER {user['runAsUser']}:{user['runAsGroup']}\n" in image
     assert f"\nEXPOSE {container(helm.render())['ports'][0]['containerPort']}\n" in image

@@ -52,6 +52,13 @@ def test_role_adds_exactly_the_declared_rules(helm: Helm, operator: str, capsys:
     assert (("", "pods", "patch") in after) == (operator == "auto")
 
 
+@pytest.mark.parametrize(("enabled", "added"), [("true", {("", "pods", "patch")}), ("false", set())])
+def test_without_the_operator_queue_gates_need_a_value(helm: Helm, enabled: str, added: set[object]) -> None:
+    values = f"--set=volcano.enabled={enabled},volcano.operator=false,rbac.queueGates="
+    before, after = (one(helm.render(values + on), "ClusterRole", "kube-system:berth") for on in ("false", "true"))
+    assert allowed(after) - allowed(before) == added
+
+
 @pytest.mark.parametrize(
     ("conf", "granted"),
     [

@@ -85,7 +85,10 @@ def test_the_image_has_the_descriptions_of_the_workload_kinds(built: image.Stage
     assert b"default/train-worker-1" in subprocess.check_output(command, input=manifests, env=built.env)
 
 
-def test_the_image_schedules_with_a_clean_log(built: image.Stage, cluster: ControlPlane, helm: Helm, tmp_path: Path):
+def test_the_image_schedules_with_a_clean_log_under_the_ids_that_openshift_assigns(
+    built: image.Stage, cluster: ControlPlane, helm: Helm, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+):
+    monkeypatch.setattr(built, "user", "1000650000:0")  # The other tests run as the Dockerfile's USER.
     api, port, log = cluster.api, free_port(), tmp_path / "log"
     with running_pod(built, cluster, helm, port, log):
         assert [berth.get(port, path)[0] for path in ("/livez", "/readyz")] == [200, 200]

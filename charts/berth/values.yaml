@@ -108,6 +108,8 @@ rbac:
   preemption: true
   # -- Allow writing ResourceClaims, which device allocation does. Without it, Pods that need devices stay pending.
   devices: true
+  # -- With volcano.operator=false, allow patching Pods to remove Volcano's scheduling gate queue-allocation-gate. The operator has that right anyway.
+  queueGates: false
   # -- Rules added to the scheduler's ClusterRole, for plugins of your own.
   extraRules: []
   # -- Subjects that may read the metrics endpoints (for example Prometheus' ServiceAccount).
@@ -181,6 +183,8 @@ networkPolicy:
 
 # -- The scheduler should not lose its node to the Pods that wait for it.
 priorityClassName: system-cluster-critical
+# -- Outside kube-system, add the ResourceQuota without which GKE refuses a system-critical class. It limits nothing.
+priorityClassQuota: true
 
 resources:
   requests:
@@ -200,6 +204,8 @@ hostNetwork: false
 dnsPolicy: ""
 dnsConfig: {}
 
+# -- Whether to set those of podSecurityContext's ids that are 65532, which OpenShift refuses: auto, true or false.
+defaultIds: auto
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532

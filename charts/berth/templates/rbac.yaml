@@ -170,6 +170,11 @@ rules:
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [get]
+  {{- else if .Values.rbac.queueGates }}
+  # Removing the scheduling gate queue-allocation-gate.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [patch]
   {{- end }}
   {{- end }}
   # Who may read metrics and debugging endpoints. These creations store nothing.

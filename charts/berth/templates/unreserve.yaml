@@ -34,6 +34,11 @@ uninstall, and at an upgrade that turns reservations off or drops a scheduler na
 ---
 {{ include "berth.nodePolicy" (dict "root" . "name" (replace ":" "." $clusterName) "account" $name "schedulers" $schedulers "hook" (merge (dict "helm.sh/hook-weight" "-1") $hook)) }}
 {{- end }}
+{{- /* After an uninstall the release's own quota is gone. */}}
+{{- with and (eq $event "post-delete") (include "berth.priorityQuota" (dict "root" . "name" $name "hook" $hook)) }}
+---
+{{ . }}
+{{- end }}
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -139,9 +144,9 @@ spec:
       dnsConfig:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with .Values.podSecurityContext }}
+      {{- with include "berth.podSecurityContext" . }}
       securityContext:
-        {{- toYaml . | nindent 8 }}
+        {{- . | nindent 8 }}
       {{- end }}
       {{- with .Values.nodeSelector }}
       nodeSelector:

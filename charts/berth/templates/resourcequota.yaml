@@ -1,0 +1,1 @@
+{{- include "berth.priorityQuota" (dict "root" . "name" (include "berth.fullname" .)) }}
