@@ -20,6 +20,8 @@ BIND_TIME: Final = "volcano.sh/bind-time"
 TO_ALLOCATE: Final = "volcano.sh/devices-to-allocate"
 ASSIGNED_TIME: Final = "volcano.sh/vgpu-time"
 BIND_PHASE: Final = "volcano.sh/bind-phase"
+NEVER: Final = str(2**64 - 1)
+"""The `ASSIGNED_TIME` of a pod that does not wait for the device plugin."""
 
 # On pods, from their users.
 USE_TYPE: Final = "nvidia.com/use-gputype"

@@ -42,7 +42,10 @@ def apply_request(request: ObjectRequest, stored: Any, *, suffix: str) -> Any:
     if request.method in ("GET", "DELETE"):
         return stored if request.method == "GET" else None
     new = _merge(old, body) if request.method == "PATCH" else body
-    if not inline:
+    if request.subresource and request.resource.plural == "pods":  # Unlike other kinds, they accept annotations there.
+        kept = {**old["metadata"], "annotations": new["metadata"].get("annotations", {})}
+        new = _with_status({**old, "metadata": kept} if "annotations" in body.get("metadata", {}) else old, new)
+    elif not inline:
         new = _with_status(old, new) if request.subresource else _with_status(new, old)
     return stored if new == old else _decode(request, new)
 

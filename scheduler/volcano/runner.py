@@ -15,6 +15,7 @@ from scheduler.api.conditions import is_terminal
 from scheduler.api.type_names import VOLCANO_GANGS
 from scheduler.cache.changes import Change
 from scheduler.cache.objects import NOT_LISTED
+from scheduler.cache.vgpu_assignments import Assignments
 from scheduler.cycle.group.executor import PlanExecutor
 from scheduler.cycle.group.holds import Holds
 from scheduler.cycle.group.retries import Retries
@@ -80,6 +81,7 @@ class VolcanoRunner(GroupScheduler):
         self._clock = clock
         self.name = name
         self.cache = JobCache(scheduler.state, name)
+        self._assignments = Assignments.shared(self._handle.shared)
         self.retries = Retries(clock)
         self.last: SessionResult | None = None
         self.listeners: list[Callable[[SessionResult], None]] = []
@@ -119,12 +121,14 @@ class VolcanoRunner(GroupScheduler):
     def set_pod(self, pod: Pod, info: PodInfo) -> None:
         """Add or update a pod; see `GroupScheduler`."""
         self.cache.set_pod(pod, info)
+        self._assignments.set_pod(pod)
         if is_terminal(pod):
             self._recovery.pod_left()
 
     def remove_pod(self, uid: str) -> None:
         """Remove a pod; see `GroupScheduler`."""
         self.cache.remove_pod(uid)
+        self._assignments.remove_pod(uid)
         self._evictions.forget(uid)
         self._recovery.pod_left()
 

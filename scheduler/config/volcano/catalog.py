@@ -114,6 +114,7 @@ PLUGINS: Final[Mapping[str, Mapping[str, ArgumentType]]] = {
     "conformance": {},
     "deviceshare": {
         **{f"deviceshare.{name}Enable": _BOOL for name in ("VGPU", "NodeLock", *_OTHER_DEVICE_SHARING)},
+        "deviceshare.OneContainerPerPod": _BOOL,
         "deviceshare.SchedulePolicy": _POLICY,
         "deviceshare.ScheduleWeight": _INT,
         "deviceshare.GPUExclusiveRules": _LIST,

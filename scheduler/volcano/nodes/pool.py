@@ -11,7 +11,7 @@ from scheduler.config.volcano.catalog import LEAST_STRANDED
 from scheduler.framework import names
 from scheduler.framework.codes import codes_in
 from scheduler.framework.cycle import Cycle
-from scheduler.framework.interface import BindPlugin, ReservePlugin
+from scheduler.framework.interface import BindPlugin, PreBindPlugin, ReservePlugin
 from scheduler.framework.runtime.filtering import active_filters
 from scheduler.framework.runtime.pre_filter import run_pre_filters
 from scheduler.framework.status import PluginError
@@ -70,6 +70,8 @@ class NodePool:
             self.profile.plugins[key] = companion
             if isinstance(companion, ReservePlugin):
                 self.profile.reserve.insert(0, companion)
+            if isinstance(companion, PreBindPlugin):
+                self.profile.pre_bind.append(companion)
             if isinstance(companion, BindPlugin):
                 self.profile.bind.insert(0, companion)
         self.cards = next((plugin for plugin in self.profile.plugins.values() if isinstance(plugin, Cards)), None)
@@ -139,9 +141,15 @@ class SessionNodes(NodeColumns):
         """Start an attempt to place a pod."""
         return Cycle(pod, self.state, self.profile.name)
 
+    def refusal(self, pod: PodInfo) -> str:
+        """Return why no node can ever run a pod, or ""."""
+        return "" if self._cards is None else self._cards.refusal(pod)
+
     def pre_filter(self, cycle: Cycle) -> str | None:
         """Run PreFilter, and return why the pod fits on no node, or None. It must run again after an eviction."""
         cycle.data.clear()  # constant results are cached as the entries that each plugin adds
+        if refusal := self.refusal(cycle.pod):
+            return refusal
         try:
             outcome = run_pre_filters(self.profile.pre_filter, cycle, self.profile.caches.of(cycle.shape))
         except PluginError as exc:

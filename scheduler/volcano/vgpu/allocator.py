@@ -11,13 +11,15 @@ from scheduler.api import vgpu
 from scheduler.cycle.bind_check import BIND_ANNOTATIONS
 from scheduler.cycle.recheck import RecheckedReserve
 from scheduler.framework.group import OperationKind, Participant
-from scheduler.framework.status import unschedulable
+from scheduler.framework.interface import PreBindPlugin
+from scheduler.framework.status import SKIP, error, unschedulable
 from scheduler.volcano.nodes.cards import Cards, card_key
 from scheduler.volcano.nodes.fit import Rejection
 from scheduler.volcano.vgpu.choice import Offer, allowed_cards, choose
 from scheduler.volcano.vgpu.ledger import CORES, EXCLUSIVE, MEMORY, SLOTS
-from scheduler.volcano.vgpu.protocol import Share, bind_annotations, format_shares
-from scheduler.volcano.vgpu.request import ALL_CORES, asks_of, restrictions_of
+from scheduler.volcano.vgpu.protocol import VENDOR, Share, bind_annotations, format_shares
+from scheduler.volcano.vgpu.request import ALL_CORES, asks_of, container_refusal, restrictions_of
+from scheduler.volcano.vgpu.withdrawal import WithdrawalError, Withdrawals
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Sequence
@@ -36,25 +38,41 @@ if TYPE_CHECKING:
 
 _UNKNOWN: Final = f" (a pod there has no valid {vgpu.SHARES} annotation, so it counts on every card)"
 _NO_ROOM: Final = "the node's vGPU cards have no room for the pod"
+_PERCENTAGE: Final = "volcano.sh/vgpu-memory-percentage"
+"""The name in the device plugin's default ConfigMap."""
 
 
-class Allocator(RecheckedReserve, Cards, Participant):
+def is_served(cycle: Cycle) -> bool:
+    """Return whether the device plugin will be called for a reserved pod."""
+    return VENDOR in cycle.data.get(BIND_ANNOTATIONS, {}).get(vgpu.TO_ALLOCATE, "")
+
+
+class Allocator(RecheckedReserve, PreBindPlugin, Cards, Participant):
     """The part of deviceshare that outlives sessions.
 
-    As in Volcano, a node that has not registered any cards accepts every pod, and assigns it nothing.
+    As in Volcano, a node that has not registered any cards accepts every pod, and assigns it nothing. With
+    `one_container`, a pod may have only one container for the device plugin. In a simulation, `withdrawals` is None.
     """
 
     name = "deviceshare"
 
-    def __init__(self, handle: Handle, ledger: Ledger, config: DeviceConfig, policy: str) -> None:
+    def __init__(
+        self, handle: Handle, ledger: Ledger, config: DeviceConfig, policy: str, *, one_container: bool = False
+    ) -> None:
         self.ledger = ledger
         self.config = config
         self.watches = (config.kind,)
+        self.withdrawals: Withdrawals | None = Withdrawals(handle)
+        self._one_container = one_container
         self._handle = handle
         self._table = handle.state.nodes
         self._policy = policy
         self._last: dict[bool, tuple[object, Choice]] = {}
         """The latest choice for all nodes and that for one node, each with its inputs."""
+
+    def begin_simulation(self) -> None:
+        """Leave dead assignments alone."""
+        self.withdrawals = None
 
     def open(self, evicting: Collection[str]) -> None:
         """Read the ConfigMap and the registrations; see `Cards`."""
@@ -67,6 +85,19 @@ class Allocator(RecheckedReserve, Cards, Participant):
         """Return the pod's requests, which are empty if it needs no cards."""
         return asks_of(pod, self.ledger.names)
 
+    def refusal(self, pod: PodInfo) -> str:
+        """Return why the device plugin cannot serve the pod; see `Cards`."""
+        names, table = self.ledger.names, self._table
+        percentage = names.percentage or _PERCENTAGE
+        if pod.usage.requests.get(percentage) and not table.allocatable[table.lookup(percentage)][: table.size].any():
+            memory = names.memory or "an amount of memory"
+            return (
+                f"the vGPU device plugin does not advertise {percentage}, so no node has it; ask for {memory} instead"
+            )
+        if not (asks := self.asks(pod)):
+            return ""
+        return restrictions_of(pod.vgpu_options).refusal or container_refusal(asks, one_container=self._one_container)
+
     def rejections(self, pod: PodInfo) -> list[Rejection]:
         """Return the nodes whose cards cannot take a pod, by what they lack."""
         size, ledger = self._table.size, self.ledger
@@ -75,6 +106,8 @@ class Allocator(RecheckedReserve, Cards, Participant):
             return [self._rejection(self.config.error, nodes)]
         if not self.asks(pod):
             return []
+        if refusal := self.refusal(pod):
+            return [self._rejection(refusal, np.ones(size, np.bool_))]
         registered = ledger.counts[:size] > 0
         found = [
             self._rejection(
@@ -82,8 +115,6 @@ class Allocator(RecheckedReserve, Cards, Participant):
             )
             for reason in set(ledger.refused.values())
         ]
-        if refusal := restrictions_of(pod.vgpu_options).refusal:
-            return [*found, self._rejection(refusal, registered)]
         unknown = self._mask(ledger.unknown_rows)
         for mask, text in self._choice(pod, None).lacks:
             for part, suffix in ((mask & registered & ~unknown, ""), (mask & unknown, _UNKNOWN)):
@@ -160,6 +191,19 @@ class Allocator(RecheckedReserve, Cards, Participant):
     def unreserve(self, cycle: Cycle, node: str) -> None:
         """Do nothing: the shares end when the cluster state forgets the pod."""
 
+    def pre_bind_pre_flight(self, cycle: Cycle, node: str) -> Status | None:
+        """Skip PreBind unless the device plugin could give the pod a dead assignment."""
+        return None if self.withdrawals is not None and is_served(cycle) and self.withdrawals.due(node) else SKIP
+
+    async def pre_bind(self, cycle: Cycle, node: str) -> Status | None:
+        """Withdraw the dead assignments."""
+        if self.withdrawals is not None and self.pre_bind_pre_flight(cycle, node) is None:
+            try:
+                await self.withdrawals.clear(node)
+            except WithdrawalError as exc:
+                return error(str(exc))
+        return None
+
     def lost(self, placed: PodInfo) -> str:
         """Return why the pod's shares are no longer free; see `RecheckedReserve`."""
         ledger, row = self.ledger, self._table.rows[placed.node_name]
@@ -187,9 +231,7 @@ class Allocator(RecheckedReserve, Cards, Participant):
             return not (self._lacks_names(pod) and row in self.ledger.registrations)
         if self.config.error or row in self.ledger.refused:
             return False
-        if not self.ledger.counts[row]:
-            return True
-        return False if restrictions_of(pod.vgpu_options).refusal else None
+        return None if self.ledger.counts[row] else True
 
     def _shares(self, pod: PodInfo, row: int) -> str:
         """Return the annotation for a pod that fits. Cards that are free now are preferred to those of victims."""

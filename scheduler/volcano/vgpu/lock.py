@@ -18,11 +18,10 @@ from scheduler.api.kinds import built_in
 from scheduler.api.times import parse_time
 from scheduler.cache.changes import Change
 from scheduler.client.errors import ApiError, NotLeadingError, TransportError
-from scheduler.cycle.bind_check import BIND_ANNOTATIONS
 from scheduler.framework.interface import BindPlugin
 from scheduler.framework.status import SKIP, error
-from scheduler.volcano.vgpu.allocator import Allocator
-from scheduler.volcano.vgpu.protocol import VENDOR
+from scheduler.volcano.vgpu.allocator import Allocator, is_served
+from scheduler.volcano.vgpu.withdrawal import Withdrawals
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator
@@ -38,13 +37,13 @@ log = logging.getLogger(__name__)
 
 (NODES,) = built_in("Node")
 EXPIRY: Final = 300.0
-"""Seconds after which anyone may take a lock over."""
+"""Seconds after which anyone may take a lock over. Berth does so only if no pod still waits for the device plugin."""
 PATIENCE: Final = 30.0
 """Seconds for which binds wait for one lock. After that, and until it expires, the node gets no vGPU pods."""
 STUCK: Final = f"had a vGPU lock (annotation {vgpu.NODE_LOCK}) that the device plugin has not released"
 
 _GRACE: Final = 5.0
-"""Seconds for which the device plugin may still be serving a pod that is gone."""
+"""Seconds for which the device plugin may still be serving a pod that is gone, or the kubelet be reporting one."""
 _FAILURES: Final = (ApiError, NotLeadingError, TransportError)
 _POLL: Final = 0.05
 _RELEASE_ATTEMPTS: Final = 5
@@ -56,9 +55,13 @@ class LockError(Exception):
 
 
 class NodeLocks:
-    """Takes and releases locks. Each write has the node's resource version as a precondition."""
+    """Takes and releases locks. Each write has the node's resource version as a precondition.
+
+    `withdrawals` clears each node under its lock.
+    """
 
     def __init__(self, handle: Handle) -> None:
+        self.withdrawals = Withdrawals(handle)
         self._handle = handle
         self._state = handle.state
         self._own: dict[str, str] = {}
@@ -82,11 +85,13 @@ class NodeLocks:
     async def held(self, node: str, uid: str) -> AsyncIterator[None]:
         """Lock a node for a pod's bind. The lock is left to the device plugin, unless the block raises an error.
 
-        Raises LockError.
+        Raises LockError or WithdrawalError.
         """
         async with self._turns.setdefault(node, asyncio.Lock()):
             text = await self._acquire(node, uid)
         try:
+            await self._await_kubelet(node)
+            await self.withdrawals.clear(node)
             yield
         except Exception:
             await self._release(node, text)
@@ -112,6 +117,13 @@ class NodeLocks:
                     break
             await asyncio.sleep(_POLL)
         raise LockError(f'cannot lock node "{name}": {problem}')
+
+    async def _await_kubelet(self, node: str) -> None:
+        """Wait briefly for the status of an earlier pod. A plugin that fails a pod unlocks before that is reported."""
+        for _ in range(round(_GRACE / _POLL)):
+            if not self.withdrawals.is_awaited(node):
+                return
+            await asyncio.sleep(_POLL)
 
     def _new_lock(self, uid: str) -> str:
         """Return the text of a lock. Its microseconds make it unique, and Go's RFC 3339 parser accepts them."""
@@ -145,9 +157,17 @@ class NodeLocks:
             age = self._handle.clock() - parse_time(text)
         except ValueError:
             return PATIENCE
-        # No device plugin releases the lock of a pod that was deleted before the kubelet saw it.
-        orphaned = uid is not None and age >= _GRACE and self._state.pods.get(uid) is None
-        return None if orphaned or age > EXPIRY else abs(age)
+        name = node.metadata.name
+        abandoned = age > EXPIRY or (age >= _GRACE and self._is_orphaned(name, uid))
+        return None if abandoned and not self.withdrawals.is_awaited(name) else abs(age)
+
+    def _is_orphaned(self, node: str, uid: str | None) -> bool:
+        """Return whether a lock's pod will not reach the device plugin. Another leader's lock has no `uid`.
+
+        Each bind is preceded by a withdrawal, so a dead assignment of a bound pod belongs to the latest lock.
+        """
+        dead = {each.uid for each in self.withdrawals.dead(node) if each.settled}
+        return bool(dead) if uid is None else uid in dead or self._state.pods.get(uid) is None
 
     async def _write(self, name: str, version: str, text: str | None) -> bool:
         """Set or remove a lock. Return False if the node has changed."""
@@ -166,18 +186,34 @@ class LockingAllocator(Allocator, BindPlugin):
 
     writes = (NODES.allow("get", "patch"),)
 
-    def __init__(self, handle: Handle, ledger: Ledger, config: DeviceConfig, policy: str, locks: NodeLocks) -> None:
-        super().__init__(handle, ledger, config, policy)
+    def __init__(
+        self,
+        handle: Handle,
+        ledger: Ledger,
+        config: DeviceConfig,
+        policy: str,
+        locks: NodeLocks,
+        *,
+        one_container: bool = False,
+    ) -> None:
+        super().__init__(handle, ledger, config, policy, one_container=one_container)
+        self.withdrawals = locks.withdrawals
         self.locks: NodeLocks | None = locks
 
     def begin_simulation(self) -> None:
         """Stop locking."""
+        super().begin_simulation()
         self.locks = None
+
+    def pre_bind_pre_flight(self, cycle: Cycle, node: str) -> Status | None:
+        """Skip PreBind: the withdrawal happens under the lock."""
+        del cycle, node
+        return SKIP
 
     async def bind(self, cycle: Cycle, node: str) -> Status | None:
         """Bind a pod that the device plugin will serve, and skip any other."""
         locks, pod = self.locks, cycle.pod
-        if locks is None or VENDOR not in cycle.data.get(BIND_ANNOTATIONS, {}).get(vgpu.TO_ALLOCATE, ""):
+        if locks is None or not is_served(cycle):
             return SKIP
         try:
             async with locks.held(node, pod.uid):

@@ -84,15 +84,16 @@ def bind_annotations(shares: str, handed_over: Sequence[bool], node: str, now: f
     """Return the annotations with which a pod is bound.
 
     `handed_over` says for each container in `shares` whether the kubelet calls the device plugin for it. The others are
-    left out of `TO_ALLOCATE`, since the plugin would give their cards to the next pod that starts on the node.
+    left out of `TO_ALLOCATE`, since the plugin would give their cards to the next pod that starts on the node. A pod
+    with no such container is marked as served: before v1.12, the plugin takes the pod with the earliest time anyway.
     """
-    seconds = str(int(now))
+    seconds, waits = str(int(now)), any(handed_over)
     waiting = (text if asked else "" for text, asked in zip(shares.split(";"), handed_over, strict=True))
     return {
         vgpu.SHARES: shares,
         vgpu.TO_ALLOCATE: ";".join(waiting),
         vgpu.ASSIGNED_NODE: node,
-        vgpu.ASSIGNED_TIME: seconds,
+        vgpu.ASSIGNED_TIME: seconds if waits else vgpu.NEVER,
         vgpu.BIND_TIME: seconds,
-        vgpu.BIND_PHASE: "allocating",
+        vgpu.BIND_PHASE: "allocating" if waits else "success",
     }

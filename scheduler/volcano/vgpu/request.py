@@ -13,6 +13,8 @@ from scheduler.api.quantity import value
 from scheduler.volcano.vgpu.protocol import HAMI_CORE, MIG, VENDOR
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from scheduler.api.objects import Container
     from scheduler.cache.pods import PodInfo
     from scheduler.volcano.vgpu.config import ResourceNames
@@ -23,12 +25,15 @@ _NO_PERCENTAGE: Final = 101
 _MAX_AMOUNT: Final = 1 << 40
 """More than any card has. Amounts are cut to it, so that sums fit in an int64."""
 _MEMO: Final = "vgpu"
+ONE_CONTAINER: Final = "deviceshare.OneContainerPerPod"
+_ONLY_ONE: Final = "ask for cards in only one container"
 
 
 class Ask(NamedTuple):
     """A container's request: a share of each of `cards` different cards. `percentage` overrides `memory` if set.
 
-    The kubelet calls the device plugin only for a container that is `handed_over`.
+    The kubelet calls the device plugin only for a container that is `handed_over`. `init` marks an init container or
+    a sidecar.
     """
 
     cards: int
@@ -36,6 +41,7 @@ class Ask(NamedTuple):
     percentage: int | None
     cores: int
     handed_over: bool
+    init: bool = False
 
     def memory_of(self, total: int) -> int:
         """Return the memory that the container takes of a card of this size."""
@@ -59,7 +65,7 @@ class Restrictions:
         self.refusal = ""
         if (mode := given.get(vgpu.MODE, HAMI_CORE)) != HAMI_CORE:
             asked = "MIG mode" if mode == MIG else f"a mode other than {HAMI_CORE}"
-            self.refusal = f"the pod's {vgpu.MODE} asks for {asked}, which Berth does not support"
+            self.refusal = f"the pod's {vgpu.MODE} asks for {asked}, which Berth does not support; remove it"
 
     def allows_type(self, card_type: str) -> bool:
         """Return whether the pod can use cards of a type. A list of types to use overrides those to avoid."""
@@ -70,12 +76,32 @@ class Restrictions:
 
 
 def asks_of(pod: PodInfo, names: ResourceNames) -> tuple[Ask, ...]:
-    """Return the requests of the containers that limit the number of cards or their memory."""
+    """Return the requests of the containers that limit the number of cards or their memory, in the kubelet's order.
+
+    Volcano ignores init containers. Here they count if the device plugin is called for them.
+    """
     known: tuple[ResourceNames, tuple[Ask, ...]] | None = pod.shape.common.get(_MEMO)
     if known is None or known[0] != names:
-        asks = (_ask(container, names) for container in pod.shape.body.pod.spec.containers)
-        known = pod.shape.common[_MEMO] = names, tuple(filter(None, asks))
+        spec = pod.shape.body.pod.spec
+        early, asks = (
+            [*filter(None, (_ask(one, names) for one in each))] for each in (spec.init_containers, spec.containers)
+        )
+        known = pod.shape.common[_MEMO] = names, (*(ask._replace(init=True) for ask in early if ask.handed_over), *asks)
     return known[1]
+
+
+def container_refusal(asks: Sequence[Ask], *, one_container: bool) -> str:
+    """Return why the device plugin cannot serve a pod's containers, or "".
+
+    Only v1.11 serves several, and it looks each one up by its position in `spec.containers`, past which it crashes.
+    """
+    if len(asks) < 2 or sum(ask.handed_over for ask in asks) < 2:
+        return ""
+    if asks[0].init:
+        return f"the vGPU device plugin cannot serve an init container or sidecar and another container; {_ONLY_ONE}"
+    return (
+        f"the vGPU device plugin serves one container of a pod ({ONE_CONTAINER}); {_ONLY_ONE}" if one_container else ""
+    )
 
 
 @lru_cache(maxsize=64)
