@@ -15,8 +15,9 @@ import time
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from e2e import smoke, tools
+from e2e import smoke
 from e2e.kind.programs import REPOSITORY, KindError, Programs, last_line, require_docker
+from e2e.toolcache import ToolError
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -150,7 +151,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
             up(options.name, options.dir, options.image, options.config, options.timeout)
         else:
             down(options.name, options.dir)
-    except (KindError, smoke.SmokeError, tools.ToolError) as error:
+    except (KindError, smoke.SmokeError, ToolError) as error:
         print(f"error: {error}", file=sys.stderr)
         return 1
     return 0

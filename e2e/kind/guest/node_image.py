@@ -81,7 +81,7 @@ def _write_images(directory: Path) -> None:
     directory.mkdir()
     pause = {"Entrypoint": ["/pause"], "User": "65535:65535"}
     layers.write_archive(roots.stand_ins() / "pause", [smoke.IMAGE], pause, directory / "pause.tar")
-    listing = [programs()["kubeadm"], "config", "images", "list", f"--kubernetes-version={VERSION}"]
+    listing = [str(programs()["kubeadm"]), "config", "images", "list", f"--kubernetes-version={VERSION}"]
     wanted = subprocess.run(listing, capture_output=True, text=True, check=True).stdout.split()
     names = [name for name in wanted if "/kube-" in name or "/etcd:" in name]
     with tempfile.TemporaryDirectory(prefix="berth-node-") as root:
