@@ -28,7 +28,7 @@ if TYPE_CHECKING:
         ResourceClaim,
     )
     from scheduler.api.node import Node
-    from scheduler.devices.pools import PoolDevice, PoolId, PoolView
+    from scheduler.devices.pools import PoolDevice, PoolView
     from scheduler.devices.selectors import SelectorCache
 
 ALL: Final = "All"
@@ -51,7 +51,7 @@ class UnusablePoolError(AllocationError):
         super().__init__(
             f"{request.where}: asks for all devices, but resource pool {view.id} is currently {view.state}{cause}"
         )
-        self.pool: PoolId = view.id
+        self.view = view
 
 
 class TooManyDevicesError(Exception):

@@ -81,6 +81,7 @@ class Rig:
         batching: bool = True,
         nominating: bool = True,
         journal: Journal | None = None,
+        gates: FeatureGates | None = None,
         **profile: Any,
     ) -> None:
         self.cluster = MemoryCluster()
@@ -116,7 +117,7 @@ class Rig:
                 **common,
             )
         else:
-            gates = FeatureGates.parse()
+            gates = gates or FeatureGates()
             config = default_config(feature_gates=gates)
             self.scheduler = assemble(
                 config, registry=IN_TREE, gates=gates, writer=write, metrics=self.metrics, clock=self.clock, **common
@@ -124,7 +125,8 @@ class Rig:
             self.scheduler.algorithm.percentage_of_nodes_to_score = percentage
 
             def remake(state: ClusterState) -> Profile:
-                return build_profiles(config, IN_TREE, Handle(state, write, gates.enabled))[PROFILE]
+                handle = Handle(state, write, gates.enabled, release=gates.release)
+                return build_profiles(config, IN_TREE, handle)[PROFILE]
 
             self.scheduler.profiles[PROFILE].remake = remake
         self.queue = self.scheduler.queue

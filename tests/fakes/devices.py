@@ -172,12 +172,12 @@ class ClaimAccess:
 class DeviceRig(ClaimAccess, Rig):
     """The default profile, the class "gpu", and one node for each keyword with those devices."""
 
-    def __init__(self, **devices):
+    def __init__(self, gates=None, /, **devices):
         def writer(cluster):
             self.writer = InterceptingWriter(cluster)
             return self.writer
 
-        super().__init__(writer=writer)
+        super().__init__(writer=writer, gates=gates)
         self.put(*(node(name).capacity(cpu="8") for name in devices))
         self.store(device_class(), *(resource_slice(name, own) for name, own in devices.items() if own))
 

@@ -21,6 +21,7 @@ if TYPE_CHECKING:
 
 _REMOVABLE: Final = (Cause.IN_USE, Cause.TAINT, Cause.CONSTRAINT, Cause.CAPACITY, Cause.SELECTOR)
 """The causes that a search can ignore. If several would each be enough, the earliest is named."""
+_TAKEN_BY_OTHERS: Final = (Cause.IN_USE, Cause.COUNTER, Cause.CAPACITY, Cause.UNSUPPORTED)
 _LASTING: Final = (Cause.UNSUPPORTED, Cause.NODE_FEATURE, Cause.COUNTER)
 _MEMO: Final = f"{NAME}/causes"
 
@@ -57,7 +58,7 @@ def _searched(probe: Probe, shortfall: Shortfall) -> tuple[Cause, ...]:
             if fits_without(rest := [one for one in needed if one is not cause]):
                 needed = rest
     # Other claims can also take counters and capacity, and leave the devices themselves free.
-    taken = next((cause for cause in (Cause.IN_USE, Cause.COUNTER, Cause.CAPACITY) if cause in seen), Cause.IN_USE)
+    taken = next((cause for cause in _TAKEN_BY_OTHERS if cause in seen), Cause.IN_USE)
     return tuple(dict.fromkeys(taken if cause is Cause.IN_USE else cause for cause in needed))
 
 

@@ -35,6 +35,7 @@ if TYPE_CHECKING:
     from scheduler.cache.state import ClusterState
     from scheduler.devices.node_groups import Int64s, Rows
     from scheduler.devices.plan import Plan
+    from scheduler.devices.pools import PoolView
     from scheduler.devices.solver import Pick
     from scheduler.framework.status import Status
     from scheduler.plugins.dynamic_resources.budget import Budgets
@@ -78,7 +79,8 @@ class Evaluation:
     """One attempt's results, filled in as nodes are filtered.
 
     `scores` has the raw score of every row, or is None if no claim has alternatives. `unusable` has the allocated
-    claims that alone keep the pod off some node.
+    claims that alone keep the pod off some node. `unusable_pools` has the pools that a request for all devices met, by
+    the rejection's message.
     """
 
     def __init__(
@@ -92,6 +94,7 @@ class Evaluation:
         self._budget: Budget | None = None
         self._failed_rows: dict[int, int] = {}
         self._messages: list[str] = []
+        self.unusable_pools: dict[str, PoolView] = {}
         self.unusable: dict[str, ResourceClaim] = {}
         claims = (*demand.unallocated, *(claim for claim, _ in demand.allocated))
         ranked = any(request.first_available for claim in claims for request in claim.spec.devices.requests)
@@ -255,8 +258,9 @@ class Evaluation:
             try:
                 self.search(int(rows[own[0]]), budget).prepare()
             except UnusablePoolError as exc:
+                self.unusable_pools[str(exc)] = exc.view
                 code = self._code_for(str(exc), Verdict.UNUSABLE_POOL)
-                if (pool := self.devices.inventory.pool(exc.pool)) is not None and not pool.node:
+                if (pool := self.devices.inventory.pool(exc.view.id)) is not None and not pool.node:
                     own = positions[groups[positions] == groups[own[0]]]
             except AllocationError:  # An earlier claim has too many devices.
                 code = Verdict.ERROR

@@ -50,6 +50,7 @@ _CONDITIONS: Final = {
     Cause.IN_USE: "are free",
     Cause.COUNTER: "have their shared counters",
     Cause.CONSTRAINT: "meet the constraints",
+    Cause.UNSUPPORTED: "depend on no unsupported field",
 }
 
 
@@ -67,6 +68,9 @@ class DevicesExplainer(FilterExplainer, ScoreExplainer):
         if status.reasons == evaluation.status(Verdict.ELSEWHERE).reasons:
             claims = listed(sorted(evaluation.unusable))
             yield Words(*[f"can't use the devices allocated to claim {claims}"] * 2), rows
+            return
+        if (pool := evaluation.unusable_pools.get(status.message)) is not None:
+            yield have(f"{_pool_text(pool)} ({pool.id.name})"), rows
             return
         groups: dict[str, list[Rows]] = {}
         for shortage in shortages(survey):
@@ -90,6 +94,9 @@ class DevicesExplainer(FilterExplainer, ScoreExplainer):
             yield from (f"On {node}, {_details(shortfall)}" for shortfall in shortage.shortfalls)
             for pool in shortage.unusable_pools:
                 yield f"On {node}, pool {pool.id.name} of {pool.id.driver} is {_state(pool)}: {pool.detail}"
+        evaluation = evaluation_of(survey)
+        for pool in list(evaluation.unusable_pools.values())[:_DETAILED_NODES] if evaluation is not None else ():
+            yield f"Pool {pool.id.name} of {pool.id.driver} is {_state(pool)}: {pool.detail}"
 
     def suggest(self, survey: Survey) -> Iterator[Option]:
         """Suggest changing a claim, deleting a taint rule, or releasing devices."""
@@ -121,8 +128,7 @@ def _summary(survey: Survey, shortage: Shortage) -> str:
         return f"devices for no alternative of request {name} of claim {first.request.claim.metadata.name}"
     causes = causes_of(survey, shortage)
     if not causes and shortage.unusable_pools:
-        pool = shortage.unusable_pools[0]
-        return f"a resource pool that {f'uses {pool.unsupported.name}' if pool.unsupported else f'is {pool.state}'}"
+        return _pool_text(shortage.unusable_pools[0])
     if causes == (Cause.UNSUPPORTED,):
         fields = {str(subject) for cause, subject in first.rejected.values() if cause is Cause.UNSUPPORTED}
         return f"devices that depend on {listed(sorted(fields))} for {request}"
@@ -133,6 +139,10 @@ def _summary(survey: Survey, shortage: Shortage) -> str:
     if causes == (Cause.CONSTRAINT,):  # A constraint spans requests, so the one that fails first is arbitrary.
         request = f"claim {first.request.claim.metadata.name}"
     return _SUMMARIES[next(iter(causes), None)].format(request)
+
+
+def _pool_text(pool: PoolView) -> str:
+    return f"a resource pool that {f'uses {pool.unsupported.name}' if pool.unsupported else f'is {pool.state}'}"
 
 
 def _state(pool: PoolView) -> str:

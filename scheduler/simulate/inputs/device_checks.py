@@ -47,9 +47,9 @@ def check_device_object(item: Model) -> None:
         _check_taint(item.spec.taint, "spec.taint")
 
 
-def check_list_attributes(slices: Iterable[ResourceSlice], rules: Rules) -> None:
+def check_list_attributes(objects: Iterable[object], rules: Rules) -> None:
     """Raise ManifestError if a new slice has a list while the gate is off. A cluster may have stored one earlier."""
-    for item in () if rules.list_attributes else slices:
+    for item in () if rules.list_attributes else (each for each in objects if isinstance(each, ResourceSlice)):
         for path, device in _each(() if item.metadata.creation_timestamp else item.spec.devices, "spec.devices"):
             for name, attribute in device.attributes.items():
                 if not attribute.is_single:
