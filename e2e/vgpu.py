@@ -62,7 +62,7 @@ def overused(annotations: Iterable[str]) -> list[str]:
 def calls(pod: Object) -> list[int]:
     """Return the number of cards in each of the kubelet's calls for a pod. A reused device still causes a call."""
     containers = [*pod["spec"].get("initContainers", []), *pod["spec"]["containers"]]
-    return [count for each in containers if (count := int(each["resources"].get("limits", {}).get(NUMBER, 0)))]
+    return [count for each in containers if (count := int(each.get("resources", {}).get("limits", {}).get(NUMBER, 0)))]
 
 
 class Answer(NamedTuple):

@@ -149,6 +149,8 @@ class GroupExplainer(GangExplainer):
         return dry_run(self._state, self._runner, key, competitors=self._competitors)
 
     def _facts(self, outcome: Outcome) -> tuple[str, ...]:
+        if outcome.refused and (first := outcome.refused.get(outcome.misfit(self._state).pod.uid)):
+            return (f"{first.pod.name}: {first.refusal}",)
         if not any(outcome.state_of(task)[0] == UNSCHEDULABLE for task in outcome.pending):
             return ()
         engine = self._runner.engine

@@ -53,6 +53,8 @@ class Outcome:
         self.queue = result.queue if result else job.queue
         self.holds = result.holds if result else ()
         self.waiting = {task.pod.uid: task for task in result.waiting} if result else {}
+        self.refused = {uid: task for uid, task in self.waiting.items() if task.refusal}
+        """The members that no node can ever run."""
         self._binding = {task.uid for task in job.with_status(TaskStatus.PENDING) if task.uid in assumed}
         self._ready = job.ready_count + len(self._binding)
         pending = (task for task in job.with_status(TaskStatus.PENDING) if task.uid not in assumed)
@@ -67,7 +69,8 @@ class Outcome:
     def misfit(self, state: ClusterState) -> Misfit:
         """Return the first member that found no room, or an empty pod for a group without pending members."""
         states = {task.uid: self.state_of(task)[0] for task in self.pending}
-        task = min(self.pending, key=lambda t: (states[t.uid] != UNSCHEDULABLE, states[t.uid] == FITS), default=None)
+        ranks = {uid: (state != UNSCHEDULABLE, state == FITS, uid in self.refused) for uid, state in states.items()}
+        task = min(self.pending, key=lambda t: ranks[t.uid], default=None)
         pod = task.pod if task else state.info(Pod())
         closest = next((hold for hold in self.holds if hold.domain), None)
         return Misfit(

@@ -55,8 +55,9 @@ class Search(ChangeSearch[Outcome]):
             *quota_candidates(outcome, self._state),
             *topology_candidates(outcome, self._state),
             *group_candidates(outcome, self._state),
-            *cluster_candidates(outcome, self._state, self._runner.engine.profile, self.notes, daemons),
         ]
+        if not outcome.refused or outcome.misfit(self._state).pod.uid not in outcome.refused:
+            candidates += cluster_candidates(outcome, self._state, self._runner.engine.profile, self.notes, daemons)
         return sorted(candidates, key=lambda one: one.kind == "useQueue")
 
     def _admits(self, outcome: Outcome) -> bool:

@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 from scheduler.api import vgpu
 from scheduler.volcano.plugins.deviceshare import DeviceShare
 from tests.cycle.group.rig import member
-from tests.volcano.vgpu.rig import DEVICE_CONFIG, VgpuRig, conf, gpu_node, gpu_pod, holder, registration, share
+from tests.volcano.vgpu.rig import DEVICE_CONFIG, PERCENT, VgpuRig, conf, gpu_node, gpu_pod, holder, registration, share
 
 
 @pytest.mark.parametrize(("policy", "card"), [("binpack", "b"), ("spread", "a"), ("", "c")])
@@ -49,7 +49,9 @@ async def test_the_pod_and_the_explanation_say_what_the_cards_lack(shares, notes
     rig = VgpuRig()
     rig.configure({"device-config.yaml": DEVICE_CONFIG})
     rig.put(
-        gpu_node("n0", registration("a", slots=1) + registration("b")), holder("g1", "a", 1), holder("g2", "b", 40, 30)
+        gpu_node("n0", registration("a", slots=1) + registration("b"), PERCENT),
+        holder("g1", "a", 1),
+        holder("g2", "b", 40, 30),
     )
     rig.submit(gpu_pod("g0", *shares, notes=notes), minMember=3)
     await rig.turn()

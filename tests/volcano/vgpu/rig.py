@@ -2,9 +2,12 @@
 
 import json
 
+from e2e import vgpu as stand_in
 from scheduler.api import vgpu
+from scheduler.api.kinds import manifest_of
 from scheduler.api.volcano import GROUP_NAME
 from scheduler.client.kinds import NODES, PODS
+from scheduler.client.objectwriter import ObjectRequest
 from scheduler.volcano.kinds import POD_GROUPS
 from scheduler.volcano.vgpu.config import CONFIG_MAPS
 from tests.builders import node, pod
@@ -37,9 +40,12 @@ def registration(*uuids, slots=10, memory=100, model="NVIDIA-A100", mode="hami-c
     return "".join(f"{uuid},{slots},{memory},{model},true,{mode}:" for uuid in uuids)
 
 
-def gpu_node(name, text):
-    """Return a node whose resource totals never run out, so that only its cards decide."""
-    built = node(name).capacity(dict.fromkeys((NUMBER, MEMORY, CORES, PERCENT), "100000"), cpu="100")
+def gpu_node(name, text, *more):
+    """Return a node whose resource totals never run out, so that only its cards decide.
+
+    It has the resources that the device plugin advertises, and `more`.
+    """
+    built = node(name).capacity(dict.fromkeys((NUMBER, MEMORY, CORES, *more), "100000"), cpu="100")
     return built.merge("metadata.annotations", {vgpu.REGISTER: text}) if text is not None else built
 
 
@@ -57,6 +63,21 @@ def gpu_pod(name, *shares, notes=None):
     ]
     built = pod(name).scheduler("volcano").set("spec.containers", containers)
     return built.merge("metadata.annotations", {GROUP_NAME: name[0], **(notes or {})})
+
+
+def with_init(built, *shares, **fields):
+    """Add an init container for each share."""
+    resources = ({"limits": each, "requests": each} for each in shares)
+    return built.set(
+        "spec.initContainers", [{"name": f"i{i}", "resources": r, **fields} for i, r in enumerate(resources)]
+    )
+
+
+def assigned(name, node="n0", time=1):
+    """Return an unbound pod of another scheduler whose annotations wait for a node's device plugin."""
+    text = "a,NVIDIA,9,0:"
+    notes = {vgpu.SHARES: text, vgpu.TO_ALLOCATE: text, vgpu.ASSIGNED_NODE: node, vgpu.ASSIGNED_TIME: str(int(time))}
+    return gpu_pod(name, share(9), notes=notes).scheduler("other")
 
 
 def holder(name, card, memory, cores=0, on="n0"):
@@ -90,6 +111,31 @@ class VgpuRig(ExplainRig):
 
     def lock(self, name="n0"):
         return self.cluster.get(NODES, "", name).metadata.annotations.get(vgpu.NODE_LOCK)
+
+    def report(self, name, **status):
+        """Write a pod's status, as the kubelet does."""
+        self.cluster.send(ObjectRequest("PATCH", PODS, "default", name, {"status": status}, "status"))
+
+    def admit(self, name, version):
+        """Start a bound pod with the device plugin's stand-in. Return the shares that it got, or None if it fails."""
+        starting, given = manifest_of(self.cluster.get(PODS, "default", name)), []
+        host = starting["spec"]["nodeName"]
+        for count in stand_in.calls(starting):
+            pods = sorted(map(manifest_of, self.cluster.list(PODS)), key=lambda each: each["metadata"]["name"])
+            taken, notes, shares, unlocks = stand_in.allocate(version, pods, host, count)
+            if taken is not None:
+                self._annotate(PODS, "default", taken["metadata"]["name"], notes)
+            if unlocks:
+                self._annotate(NODES, "", host, {vgpu.NODE_LOCK: None})
+            if not shares:
+                self.report(name, phase="Failed")
+                return None
+            given.append(shares.replace("NVIDIA,", ""))
+        self.report(name, phase="Running")
+        return ";".join(given)
+
+    def _annotate(self, resource, namespace, name, notes):
+        self.cluster.send(ObjectRequest("PATCH", resource, namespace, name, {"metadata": {"annotations": notes}}))
 
     def shares(self, *names):
         """Return the pods' annotations without the vendor, or None for a pod that is not bound."""

@@ -6,11 +6,12 @@ from scheduler.api import vgpu
 from scheduler.client.kinds import resource_for_kind
 from scheduler.volcano.vgpu.config import CONFIG_MAPS
 from tests.cycle.group.rig import member
-from tests.volcano.vgpu.rig import DEVICE_CONFIG, VgpuRig, conf, gpu_node, gpu_pod, registration, share
+from tests.volcano.vgpu.rig import DEVICE_CONFIG, PERCENT, VgpuRig, conf, gpu_node, gpu_pod, registration, share
 
 
 async def test_only_the_named_config_map_is_read():
     rig = VgpuRig("abc", conf=conf(KnownGeometriesCMName="mine", KnownGeometriesCMNamespace="gpus"))
+    rig.put(gpu_node("n0", registration(*"abc"), PERCENT))
     rig.configure({"device-config.yaml": DEVICE_CONFIG})
     rig.submit(gpu_pod("a0", share(percent=30)))
     await rig.turn()

@@ -9,7 +9,7 @@ from scheduler.api.times import format_time
 from scheduler.client.errors import ApiError, TransportError
 from scheduler.volcano.vgpu.lock import EXPIRY, PATIENCE
 from tests.cycle.group.rig import member
-from tests.volcano.vgpu.rig import VgpuRig, conf, gpu_node, gpu_pod, registration, share
+from tests.volcano.vgpu.rig import VgpuRig, assigned, conf, gpu_node, gpu_pod, registration, share
 
 
 def locking_rig(*cards):
@@ -46,7 +46,7 @@ async def test_members_on_one_node_are_bound_in_turn():
     await polled(rig)
     first = rig.lock()
     assert (len(rig.bound()), first[:19]) == (1, format_time(rig.clock())[:19])
-    set_lock(rig, None)
+    assert rig.admit(*rig.bound(), "v1.12") == "a,10,0:"
     await rig.scheduler.settle()
     assert len(rig.bound()) == 2
     assert rig.lock() not in (None, first)
@@ -121,6 +121,47 @@ async def test_a_node_with_a_stuck_lock_is_avoided_until_the_lock_expires():
     assert "1 node(s) had a vGPU lock (annotation hamivgpu) that the device plugin has not released" in rig.why("b")
     await rig.turn(EXPIRY)
     assert rig.shares("b0") == ["a,60,0:"]
+
+
+@pytest.mark.parametrize("phase", ["Failed", "Running"])
+@pytest.mark.parametrize("failover", [False, True])
+async def test_the_lock_of_a_pod_that_was_never_served_is_taken_over(phase, failover):
+    rig = locking_rig("a")
+    rig.submit(gpu_pod("a0", share(90 if phase == "Failed" else 10)))
+    await rig.turn()
+    rig.report("a0", phase=phase)
+    if failover:
+        set_lock(rig, format_time(rig.clock() - 1))
+    rig.submit(gpu_pod("b0", share(20)))
+    await rig.turn(PATIENCE)
+    assert rig.admit("b0", "v1.12") == "a,20,0:"
+
+
+@pytest.mark.parametrize("terminating", [False, True])
+async def test_a_lock_does_not_expire_while_the_kubelet_can_still_admit_its_pod(terminating):
+    rig = locking_rig("a")
+    waiting = assigned("a0").on("n0")
+    rig.put(waiting.terminating() if terminating else waiting)
+    set_lock(rig, format_time(rig.clock() - 2 * EXPIRY))
+    rig.submit(gpu_pod("b0", share(20)))
+    await rig.turn()
+    assert "vGPU lock" in rig.why("b")
+    assert rig.admit("a0", "v1.12") == "a,9,0:"
+    await rig.turn(PATIENCE)
+    assert rig.admit("b0", "v1.12") == "a,20,0:"
+
+
+async def test_after_an_early_release_the_next_bind_waits_for_the_kubelet_to_fail_the_pod():
+    rig = locking_rig("a")
+    rig.put(assigned("a0").on("n0"))
+    rig.submit(gpu_pod("b0", share(20)))
+    await rig.runner.step()
+    await until(rig.lock)
+    await asyncio.sleep(0)
+    assert "b0" not in rig.bound()
+    rig.report("a0", phase="Failed")
+    await rig.scheduler.settle()
+    assert rig.admit("b0", "v1.12") == "a,20,0:"
 
 
 @pytest.mark.parametrize("text", ["yesterday", "2999-01-01T00:00:00Z"])

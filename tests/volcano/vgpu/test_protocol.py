@@ -59,4 +59,5 @@ def test_the_device_plugin_is_offered_only_the_containers_that_it_serves():
         "volcano.sh/bind-time": "1700000000",
         "volcano.sh/bind-phase": "allocating",
     }
-    assert bind_annotations("a,NVIDIA,1,0:", [False], "n0", 0)[vgpu.TO_ALLOCATE] == ""
+    never = bind_annotations("a,NVIDIA,1,0:", [False], "n0", 0)
+    assert (never[vgpu.TO_ALLOCATE], never[vgpu.ASSIGNED_TIME]) == ("", "18446744073709551615")
