@@ -7,6 +7,7 @@ DeferredPodScheduling), and the kubelet no longer does.
 from __future__ import annotations
 
 import logging
+import time
 from typing import TYPE_CHECKING, Final
 
 from scheduler.api.conditions import is_resize_deferred
@@ -27,11 +28,14 @@ _LOG_INTERVAL: Final = 60.0
 
 
 class DeferredResizes:
-    """The bound pods whose resize waits for room, by UID. `warn` records an event (pod, reason, note)."""
+    """The bound pods whose resize waits for room, by UID.
 
-    def __init__(self, warn: Callable[[PodInfo, str, str], None], clock: Callable[[], float]) -> None:
+    `warn` records an event (pod, reason, note). `logs` says whether to log too.
+    """
+
+    def __init__(self, warn: Callable[[PodInfo, str, str], None], logs: Callable[[], bool]) -> None:
         self.pods: dict[str, PodInfo] = {}
-        self._warn, self._clock = warn, clock
+        self._warn, self._logs = warn, logs
         self._logged_at = -float("inf")
 
     def set(self, pod: Pod, record: PodInfo) -> None:
@@ -55,7 +59,7 @@ class DeferredResizes:
             self._warn(record, REASON, NOTE)
 
     def _log(self, record: PodInfo) -> None:
-        now = self._clock()
-        if now - self._logged_at >= _LOG_INTERVAL:
+        now = time.monotonic()
+        if now - self._logged_at >= _LOG_INTERVAL and self._logs():
             self._logged_at = now
             log.warning("Pod %s: %s. Such pods get the event %s", record.key, NOTE, REASON)

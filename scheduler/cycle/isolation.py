@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import logging
-import time
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any, Final
 
@@ -36,7 +35,7 @@ class ObjectErrors:
         self._repeats = 0
         self.raise_as: Callable[[str], Exception] | None = None
         """If set, `report` raises this instead. For simulations, whose results would be wrong without the object."""
-        self.resizes = DeferredResizes(self._warn_pod, time.monotonic)
+        self.resizes = DeferredResizes(self._warn_pod, logs=lambda: self.raise_as is None)
 
     def report(self, item: Any, exc: Exception, consequence: str) -> None:
         """Count a version of an object that cannot be read. Log it and record an event unless the error is the same."""

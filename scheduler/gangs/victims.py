@@ -5,6 +5,7 @@ Source: pkg/scheduler/framework/preemption/types.go, util.go and podgrouppreempt
 
 from __future__ import annotations
 
+import math
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -31,7 +32,7 @@ class Unit(NamedTuple):
     If `node` is set, the pods on other nodes cannot affect the preemptor.
     """
 
-    rank: tuple[int, bool, int, float, int]
+    rank: tuple[int, bool, int, float, int | str]
     pods: Sequence[PodInfo]
     node: str = ""
 
@@ -60,6 +61,8 @@ def units_below(priority: int, pods: Iterable[PodInfo], state: ClusterState, now
     Raises PluginError if a member's PodGroup is not known yet, since evicting it alone could break its gang.
     """
     groups, units = PodGroups(state), list[Unit]()
+    by_uid = state.release >= (1, 38)  # as in `importance.ranked`
+    unstarted = math.inf if by_uid else now
     seen: set[GroupKey] = set()
     for pod in pods:
         if pod.group and pod.priority < priority and groups.listing:
@@ -74,10 +77,9 @@ def units_below(priority: int, pods: Iterable[PodInfo], state: ClusterState, now
             members = state.members.of(group.key)
             placed = map(state.pods.get, (*members.live, *members.terminating))
             together = [member for member in placed if member is not None and member.row != NO_ROW]
-        started = min(now if member.start_time is None else member.start_time for member in together)
-        units.append(
-            Unit((-own, not pod.group, -len(together), started, len(units) if started == now else 0), together)
-        )
+        started = min(unstarted if member.start_time is None else member.start_time for member in together)
+        tie = together[0].uid if by_uid else len(units) if started == now else 0
+        units.append(Unit((-own, not pod.group, -len(together), started, tie), together))
     return units
 
 

@@ -70,6 +70,18 @@ async def test_a_budget_with_an_empty_selector_protects_from_1_38(release, spare
     assert set(rig.bound()) == {spared, "train-0"}
 
 
+@pytest.mark.parametrize(("release", "spared"), [(OLD, "z"), (NEW, "y")])
+@pytest.mark.parametrize("incoming", [member("train-0", 9), plain("train-0", 9)], ids=["gang", "single"])
+@pytest.mark.parametrize("started", [None, "2020-01-01T00:00:00Z"])
+async def test_the_lowest_uid_is_spared_among_equals_from_1_38(release, spared, incoming, started):
+    rig = GangRig(release=release)
+    rig.group("train", 1, priority=9)
+    rig.put(machine("a", 2), *(plain(name).on("a").set("status.startTime", started) for name in "zy"), incoming)
+    await rig.run()
+    await rig.retry()
+    assert set(rig.bound()) == {spared, "train-0"}
+
+
 @pytest.mark.parametrize(("release", "bound"), [(OLD, {"train-0": "a"}), (NEW, {})])
 async def test_an_empty_label_is_no_domain_from_1_38(release, bound):
     rig = GangRig(topology=True, release=release)

@@ -42,7 +42,7 @@ def test_budgets_match_empty_selectors_and_labels_from_1_38(selector, victim, ex
 
 @pytest.mark.parametrize(("release", "code"), [(OLD, Code.ERROR), (NEW, Code.UNSCHEDULABLE_AND_UNRESOLVABLE)])
 def test_a_node_that_needs_no_victim_is_no_error_from_1_38(release, code):
-    assert Order([info(pod("v"))], Budgets(()), 0.0).eviction("n", [False], release).code is code
+    assert Order([info(pod("v"))], Budgets(()), 0.0, release).eviction("n", [False]).code is code
 
 
 class TestSpreadingWithAnEmptySelector:

@@ -85,7 +85,7 @@ def select_victims_by_columns(
     for row, chosen_ones in zip(indices[fits].tolist(), victims[fits].tolist(), strict=True):
         order = orders.by_row[row]
         assert order is not None
-        found[row] = order.eviction(state.nodes.name(row), chosen_ones, state.release)
+        found[row] = order.eviction(state.nodes.name(row), chosen_ones)
     return found
 
 

@@ -109,7 +109,7 @@ class KnownOrders:
             self._by_priority.move_to_end(priority)
         for row in rows[orders.stale[rows]].tolist():
             possible = self._possible(row, priority)
-            orders.set(row, Order(possible, budgets, now) if possible else None)
+            orders.set(row, Order(possible, budgets, now, self.state.release) if possible else None)
             # A pod without a start time counts as started now, so its position may depend on the time.
             orders.stale[row] = any(pod.start_time is not None and pod.start_time >= now for pod in possible)
         return orders

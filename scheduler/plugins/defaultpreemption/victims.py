@@ -31,10 +31,13 @@ NO_VICTIMS: Final = unresolvable(messages.NO_VICTIMS)
 class Order:
     """A node's potential victims in reprieve order. The first `violating` of `pods` violate a budget."""
 
-    __slots__ = ("_evictions", "_ranked", "pods", "violating")
+    __slots__ = ("_evictions", "_ranked", "_release", "pods", "violating")
 
-    def __init__(self, possible: Sequence[PodInfo], budgets: Budgets, now: float) -> None:
-        pods = by_importance(ranked(possible, now))
+    def __init__(
+        self, possible: Sequence[PodInfo], budgets: Budgets, now: float, release: Release = BASE_RELEASE
+    ) -> None:
+        self._release = release
+        pods = by_importance(ranked(possible, now, release))
         self.violating = 0
         if budgets:
             breaks = budgets.violating([one.pod for one in pods])
@@ -48,18 +51,18 @@ class Order:
         self._evictions: dict[tuple[bool, ...], Eviction | Status] = {}
         self.pods = [one.pod for one in pods]
 
-    def eviction(self, node: str, victims: Sequence[bool], release: Release = BASE_RELEASE) -> Eviction | Status:
+    def eviction(self, node: str, victims: Sequence[bool]) -> Eviction | Status:
         """Return the eviction of the pods flagged in `victims`, or a status if none is flagged."""
         places = tuple(victims)
         known = self._evictions.get(places)
         if known is None:
-            known = self._evictions[places] = self._eviction(node, places, release)
+            known = self._evictions[places] = self._eviction(node, places)
         return known
 
-    def _eviction(self, node: str, victims: Sequence[bool], release: Release) -> Eviction | Status:
+    def _eviction(self, node: str, victims: Sequence[bool]) -> Eviction | Status:
         pods = list(compress(self._ranked, victims))
         if not pods:
-            return no_victim_needed(node, release)
+            return no_victim_needed(node, self._release)
         if 0 < self.violating < len(self.pods):
             pods = by_importance(pods)
         return Eviction(node, tuple(one.pod for one in pods), sum(victims[: self.violating]))
@@ -84,11 +87,11 @@ def select_victims(cycle: Cycle, filters: DryRunFilters, row: int, budgets: Budg
         status = try_row(cycle, trial, rivals, row, verdict)
         if status is not None:
             return status
-        order = Order(possible, budgets, now)
+        order = Order(possible, budgets, now, cycle.state.release)
         victims = []
         for pod in order.pods:
             trial.restore(pod)
             victims.append(try_row(cycle, trial, rivals, row, verdict) is not None)
             if victims[-1]:
                 trial.remove(pod)
-    return order.eviction(node, victims, cycle.state.release)
+    return order.eviction(node, victims)

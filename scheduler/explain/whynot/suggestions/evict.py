@@ -98,7 +98,7 @@ def victims(survey: Survey, node: str) -> Iterator[Victims]:
     def fits() -> bool:
         return filter_row(survey.cycle, filters, row) is None
 
-    pods = [one.pod for one in by_importance(ranked(possible(survey, row), time.time()))]
+    pods = [one.pod for one in by_importance(ranked(possible(survey, row), time.time(), survey.cycle.state.release))]
     unimportant = _victims(survey, pods, fits)
     if 0 < len(unimportant) <= _MAX_VICTIMS:
         yield Victims(tuple(unimportant), frozenset(plugins - left), frozenset(left))
