@@ -17,6 +17,7 @@ from scheduler.api.meta import (
     ResourceList,
     ResourceRequirements,
 )
+from scheduler.api.unsupported import Unsupported  # noqa: TC001 - msgspec resolves annotations at run time
 from scheduler.api.volumes import Volume, VolumeMount  # noqa: TC001 - msgspec resolves annotations at run time
 
 
@@ -224,6 +225,8 @@ class PodSpec(Model, frozen=True, kw_only=True):
     scheduling_group: PodSchedulingGroup | None = None
     runtime_class_name: str | None = None
     active_deadline_seconds: Int64 | None = None
+    workload_ref: Unsupported | None = None
+    """Kubernetes 1.35's way to name a gang."""
     ephemeral_containers: tuple[EphemeralContainer, ...] = ()
     pod_network: str | None = None
     security_context: PodSecurityContext | None = None

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from typing import Any, Final
+from typing import Annotated, Any, Final
 
 from scheduler.api.kinds import Kind
 from scheduler.api.meta import Int32, Int64, Model, ObjectMeta
+from scheduler.api.unsupported import Unsupported, refusal, unsupported_fields
 
 INITIALLY_SCHEDULED: Final = "PodGroupInitiallyScheduled"
 
@@ -48,6 +49,8 @@ class PodGroupSpec(Model, frozen=True, kw_only=True):
     disruption_mode: DisruptionMode | None = None
     priority: Int32 | None = None
     priority_class_name: str = ""
+    parent_composite_pod_group_name: Annotated[str, Unsupported] = ""
+    resource_claims: tuple[Unsupported, ...] = ()
     preemption_policy: str | None = None
 
 
@@ -79,6 +82,11 @@ class PodGroup(Model, frozen=True, kw_only=True):
     def key(self) -> tuple[str, str]:
         """Namespace and name."""
         return self.metadata.namespace, self.metadata.name
+
+    @property
+    def unsupported(self) -> str:
+        """The message that stops its members if it has a field that Berth does not support, or ""."""
+        return refusal(f"PodGroup {'/'.join(self.key)}", unsupported_fields(self.spec))
 
     @property
     def priority(self) -> int:

@@ -17,6 +17,7 @@ from scheduler.api.owners import controller_of
 from scheduler.api.pinning import pin_of, pinned_to, without_pin
 from scheduler.api.requests import existing_requests, usage_status
 from scheduler.api.resource_names import CPU
+from scheduler.api.unsupported import refusal, unsupported_fields
 from scheduler.cache.ports import ANY_ADDRESS, HostPort
 from scheduler.cache.selector_index import Found
 from scheduler.cache.terms import PodTerms, compile_terms
@@ -78,10 +79,11 @@ class LabelClass:
 class PodBody:
     """A shape without its labels. All shapes of a body share `memo`.
 
-    `usages` caches the usage of pods that were resized in place, by resize status.
+    `usages` caches the usage of pods that were resized in place, by resize status. `unsupported` is the message that
+    stops the pods if they have a field that Berth does not support.
     """
 
-    __slots__ = ("__weakref__", "error", "memo", "pod", "terms", "usage", "usages", "volumes")
+    __slots__ = ("__weakref__", "error", "memo", "pod", "terms", "unsupported", "usage", "usages", "volumes")
 
     def __init__(self, pod: Pod, release: Release = BASE_RELEASE) -> None:
         self.pod = pod = _anonymous(pod)
@@ -92,6 +94,7 @@ class PodBody:
         self.usage = usage_of(pod, release)
         self.volumes: VolumeNeeds | None = volume_needs(pod)
         self.usages: dict[bytes, Usage] = {}
+        self.unsupported = refusal("the pod", unsupported_fields(pod.spec))
 
 
 class PodShape:
@@ -289,6 +292,7 @@ def fingerprint(pod: Pod, affinity: Affinity | None) -> bytes:
             spec.pod_network,
             spec.security_context,
             spec.ephemeral_containers,
+            spec.workload_ref,
         )
     )
     resize = None if spec.node_name else usage_status(pod)

@@ -15,13 +15,15 @@ from scheduler.assembly.declarations import active_profiles
 from scheduler.assembly.errors import ManifestError
 from scheduler.assembly.extenders import without_binding
 from scheduler.client.kinds import NODES, PODS, REPLICA_SETS, UNFINISHED_PODS
+from scheduler.devices.rules import rules_of
 from scheduler.simulate.admission import admitted
 from scheduler.simulate.controllers.ownership import Ownership
 from scheduler.simulate.decisions import Decisions, PodDecision, unlogged
-from scheduler.simulate.devices.problems import claim_findings
+from scheduler.simulate.devices.problems import claim_findings, field_findings
 from scheduler.simulate.devices.stand_in import DeviceStandIn
 from scheduler.simulate.findings import Finding, FindingKind
 from scheduler.simulate.group_report import RoomLimits
+from scheduler.simulate.inputs.device_checks import check_list_attributes
 from scheduler.simulate.loop.controller_view import ControllerView
 from scheduler.simulate.loop.drains import Drains
 from scheduler.simulate.loop.fates import Fates
@@ -33,11 +35,13 @@ from scheduler.simulate.loop.runner import Step, run_until_settled
 from scheduler.simulate.loop.scheduling import Clock, Scheduling
 from scheduler.simulate.outcomes import WorkloadOutcome, workload_outcomes
 from scheduler.simulate.pending import with_reasons
+from scheduler.simulate.release_findings import release_findings
 from scheduler.simulate.rollout.budgets import blocked_drains
 from scheduler.simulate.rollout.mirror import JournaledCluster
 from scheduler.simulate.rollout.ordered import HeldPods
 from scheduler.simulate.rollout.runner import RolloutRunner
 from scheduler.simulate.tuning import ImmediateWriter
+from scheduler.simulate.unsupported_findings import unsupported_findings
 from scheduler.simulate.volume_controller import VolumeControllerStandIn
 from scheduler.simulate.workloads import DAEMON_SET
 from scheduler.simulate.world import World, key_of
@@ -131,12 +135,16 @@ class Simulation:
         self._plugins = [plugin for each in active_profiles(self.scheduler) for plugin in each.plugins.values()]
         self._profile = next(iter(self.scheduler.profiles)) if takes_all else None
         names = self._scheduler_names
-        for item in map(self.adopted, admitted(objects)):
+        self._device_rules = rules_of(gates.enabled, gates.release)
+        objects = admitted(objects, gates.release)
+        check_list_attributes(objects, self._device_rules)
+        for item in map(self.adopted, objects):
             is_ours = isinstance(item, Pod) and item.spec.scheduler_name in names
             if not (is_ours and self._held.hold(item)):
                 self.cluster.put(item)
         VolumeControllerStandIn(self.cluster)
-        connect(self.scheduler, self.cluster).errors.raise_as = ManifestError
+        self._errors = connect(self.scheduler, self.cluster).errors
+        self._errors.raise_as = ManifestError
         self.devices = DeviceStandIn(self.cluster)
         self._view = ControllerView(self._world, self.cluster, self.adopted)
         self._kubelets = Kubelets(self.cluster, _assigned_by_templates(self._world), self._started)
@@ -198,6 +206,8 @@ class Simulation:
             *fates.findings(self._scheduler_names, self._decisions.outdated),
             *self._device_findings(),
             *self._plugin_findings(),
+            *release_findings(self.scheduler.state.release, cluster.list(PODS), self._errors.resizes),
+            *unsupported_findings(self.scheduler),
             *drains.findings(),
             *(blocked_drains(self._world, cluster.list(PODS)) if self._world.evicted else ()),
             *scheduling.findings(),
@@ -275,7 +285,8 @@ class Simulation:
         return RoomLimits()
 
     def _device_findings(self) -> list[Finding]:
-        return [*claim_findings(self.cluster, self.foreign), *self.devices.findings()]
+        fields = field_findings(self.cluster, self._device_rules)
+        return [*claim_findings(self.cluster, self.foreign), *fields, *self.devices.findings()]
 
     def _assemble(self, config: KubeSchedulerConfiguration, **options: Any) -> Scheduler:
         return assemble(config, **options)

@@ -13,6 +13,7 @@ from scheduler.api.meta import LabelSelector
 from scheduler.api.objects import ObjectMeta, OwnerReference, PersistentVolumeClaim, Pod
 from scheduler.api.owners import controller_of
 from scheduler.api.selectors import SelectorError, compile_label_selector
+from scheduler.api.unsupported import Unsupported, unsupported_fields
 from scheduler.simulate.revision import REVISION_HASH, TEMPLATE_GENERATION, is_applied, revision_of, without_restart
 from scheduler.simulate.role import Role  # noqa: TC001 - msgspec resolves annotations
 
@@ -87,9 +88,14 @@ class _Retention(msgspec.Struct, frozen=True, rename="camel"):
     when_scaled: str = ""
 
 
+class _Condition(msgspec.Struct, frozen=True):
+    type: str = ""
+    status: str = ""
+
+
 class _FailureRule(msgspec.Struct, frozen=True, rename="camel"):
     action: str = ""
-    on_pod_conditions: tuple[dict[str, str], ...] = ()
+    on_pod_conditions: tuple[_Condition, ...] = ()
 
 
 class _FailurePolicy(msgspec.Struct, frozen=True):
@@ -116,6 +122,7 @@ class _BaseSpec(msgspec.Struct, frozen=True, rename="camel"):
     backoff_limit: _Count | None = None
     backoff_limit_per_index: _Count | None = None
     pod_failure_policy: _FailurePolicy = _FailurePolicy()
+    scheduling: Unsupported | None = None
 
 
 class _JobTemplate(msgspec.Struct, frozen=True):
@@ -125,11 +132,6 @@ class _JobTemplate(msgspec.Struct, frozen=True):
 class _Spec(_BaseSpec, frozen=True, rename="camel"):
     job_template: _JobTemplate = _JobTemplate()
     concurrency_policy: Literal["Allow", "Forbid", "Replace", ""] = ""
-
-
-class _Condition(msgspec.Struct, frozen=True):
-    type: str = ""
-    status: str = ""
 
 
 class _Status(msgspec.Struct, frozen=True, rename="camel"):
@@ -202,6 +204,8 @@ class Workload(msgspec.Struct, frozen=True):
     """The role whose pods must run before this workload's are created."""
     fails_owner: bool = False
     """Whether it is a Job that its operator is known not to run again if it fails."""
+    unsupported: str = ""
+    """Its fields that Berth does not support. No pods are then created for it."""
 
     @property
     def key(self) -> WorkloadKey:
@@ -313,6 +317,7 @@ def _read(value: dict[str, Any], place: str) -> Workload | None:
         progress=_progress(found.status),
         backoff_limit=_backoff_limit(spec) if kind in (JOB, CRON_JOB) else None,
         concurrency=found.spec.concurrency_policy,
+        unsupported=unsupported_fields(spec),
     ).scaled(spec.parallelism if kind in (JOB, CRON_JOB) else spec.replicas)
     applied = meta.annotations.get(LAST_APPLIED)
     return _with_last_applied(workload, template, applied) if applied else workload
@@ -368,7 +373,10 @@ def _progress(status: _Status) -> JobProgress:
 def _backoff_limit(spec: _BaseSpec) -> int | None:
     rules = spec.pod_failure_policy.rules
     on_disruption = (
-        rule for rule in rules for each in rule.on_pod_conditions if each.get("type") == "DisruptionTarget"
+        rule
+        for rule in rules
+        for each in rule.on_pod_conditions
+        if each.type == "DisruptionTarget" and each.status in ("", "True")
     )
     action = next((rule.action for rule in on_disruption), "Count")
     if action in ("FailJob", "FailIndex") or (action == "Count" and spec.backoff_limit_per_index == 0):

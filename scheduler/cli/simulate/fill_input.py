@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from scheduler.api.objects import Pod
 from scheduler.api.resources import CustomObject, resource_of
+from scheduler.api.unsupported import refusal
 from scheduler.cli.simulate.fill_gangs import gang_in
 from scheduler.simulate.capacity import fill
 from scheduler.simulate.findings import Finding, FindingKind
@@ -63,6 +64,9 @@ def read_fill_file(path: str, manifests: Manifests) -> Manifests:
     found.namespace = manifests.namespace
     found.custom = custom.with_objects(custom.used_objects())
     read_manifests([path], over=found)
+    for workload in found.workloads.values():
+        if workload.unsupported:
+            raise ManifestError(f"{path}: {refusal(workload.title, workload.unsupported)}")
     documents = {(value["apiVersion"], value["kind"]) for _, value in found.undeclared()}
     jobs = (kind for kind in manifests.declared_kinds if kind.resource.group == "batch.volcano.sh")
     found.declare(

@@ -40,6 +40,8 @@ def run_post_filters(
 
 
 def _run(plugins: Sequence[PostFilterPlugin], cycle: Cycle) -> PostFilterOutcome:
+    if cycle.shape.body.unsupported:  # No PreFilter has run, and no eviction could help.
+        return PostFilterOutcome(Code.UNSCHEDULABLE_AND_UNRESOLVABLE, "", "", "")
     nominated: str | None = None
     reasons: list[str] = []
     rejector = speaker = ""

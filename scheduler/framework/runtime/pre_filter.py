@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import lru_cache
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
@@ -18,6 +18,9 @@ if TYPE_CHECKING:
     from scheduler.framework.cycle import Cycle
     from scheduler.framework.interface import PreFilterPlugin
     from scheduler.framework.resultcache.shape_cache import ShapeCache
+
+UNSUPPORTED_FIELD: Final = "UnsupportedField"
+"""Takes the place of a plugin's name in the rejection of a pod with an unsupported field."""
 
 
 class PreFilterOutcome(msgspec.Struct, frozen=True):
@@ -36,7 +39,12 @@ class PreFilterOutcome(msgspec.Struct, frozen=True):
 def run_pre_filters(
     plugins: Sequence[PreFilterPlugin], cycle: Cycle, cache: ShapeCache | None = None
 ) -> PreFilterOutcome:
-    """Run the plugins in order, using cached results where possible. Raises PluginError if one fails."""
+    """Run the plugins in order, using cached results where possible. Raises PluginError if one fails.
+
+    A pod with an unsupported field is rejected first, whatever the profile's plugins.
+    """
+    if message := cycle.shape.body.unsupported:
+        return PreFilterOutcome(unresolvable(message).by(UNSUPPORTED_FIELD), None, _NO_PLUGINS, _NO_PLUGINS)
     known: list[Step[PreFilterPlugin]] | None = cached_steps(cache, cycle, PRE_FILTER)
     results = _Results(cycle)
     if known is None:

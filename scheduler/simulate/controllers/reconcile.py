@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 from scheduler.api.conditions import is_terminating
 from scheduler.api.selectors import compile_label_selector
+from scheduler.api.unsupported import refusal
 from scheduler.simulate.admission.resource_claims import retry_claims
 from scheduler.simulate.controllers.base import Controller
 from scheduler.simulate.controllers.cron_job import next_job, start_run
@@ -119,7 +120,7 @@ def _manages_pods(ownership: Ownership, workload: Workload) -> bool:
         owners = [ownership.workload_of(pod) for pod in ownership.pods(workload.key)[:1]]
         if any(owner is not None and owner.kind == DEPLOYMENT for owner in owners):
             return False
-    if _misses_own_pods(workload):
+    if _misses_own_pods(workload) or workload.unsupported:
         return False
     return not workload.deleting and workload.kind != CRON_JOB and workload.owner != DEPLOYMENT
 
@@ -140,6 +141,10 @@ def _unapplied(ownership: Ownership, workload: Workload) -> Iterator[Finding]:
         )
     if _misses_own_pods(workload):
         yield Finding(FindingKind.NOT_CREATED, title, "it would be rejected: its selector does not match its template")
+    if workload.unsupported and workload.kind != CRON_JOB and not (workload.deleting or workload.progress.finished):
+        missing = workload.replicas if workload.changed else max(workload.replicas - len(pods), 0)
+        message = f"{refusal('it', workload.unsupported)}, so its pods are neither created, deleted nor updated"
+        yield Finding(FindingKind.NOT_SIMULATED, title, message, missing, hides_pods=missing > 0)
     parent = ownership.workload((workload.owner, workload.namespace, workload.owner_name))
     if workload.owner == DEPLOYMENT and parent is None and len(pods) < workload.replicas:
         message = "its missing pods are not created, because the input lacks its Deployment"

@@ -115,7 +115,7 @@ class Manifests:
     def set_cluster_version(self, version: ClusterVersion) -> None:
         """Record the version of the live cluster, and its warning."""
         self.cluster_version = version
-        if version.warning:
+        if version.warning and not version.is_unsupported:  # which is a finding instead
             self.notes.append(f"berth: warning: {version.warning}")
         self.set_release(version.release)
 

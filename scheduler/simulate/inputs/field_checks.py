@@ -1,6 +1,7 @@
-"""Finds misspelt, misplaced and unrendered fields among those that scheduling reads.
+"""Finds unknown, misspelt, misplaced and unrendered fields.
 
-The structs hold only part of the API, so an unknown field is reported only if it resembles one that is read.
+The field inventory shows every unknown field of its kinds. The structs of other kinds hold only part of the API, so
+there an unknown field is reported only if it resembles one that is read.
 """
 
 from __future__ import annotations
@@ -11,13 +12,17 @@ from typing import TYPE_CHECKING, Any, Final
 
 from msgspec import Struct, inspect
 
+from scheduler.api.field_inventory import is_inventoried, unknown_fields
 from scheduler.api.objects import ObjectMeta, PersistentVolumeClaim, Pod  # noqa: TC001 - msgspec resolves annotations
 from scheduler.config.errors import child, closest
 from scheduler.simulate.workloads import Strategy  # noqa: TC001 - msgspec resolves annotations
+from scheduler.version import RELEASES, release_text
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
+_UNKNOWN: Final = "unknown field"
+_NO_SUCH_FIELD: Final = f"Kubernetes {release_text(RELEASES[-1])} has no such field"
 _PLACEHOLDER: Final = re.compile(r"\{\{|\$[{(A-Z]")
 _FREE_TEXT: Final = frozenset(("annotations", "image", "parameters", "volumeAttributes", "message", "expression"))
 _OFTEN_MISPLACED: Final = frozenset(
@@ -32,6 +37,7 @@ _OFTEN_MISPLACED: Final = frozenset(
 )
 _VALID: Final[dict[str, tuple[str, ...]]] = {
     "AdmissionRule": ("resourceNames",),
+    "EphemeralContainer": ("resources",),
     "LeaseSpec": ("strategy",),
     "MatchResources": ("excludeResourceRules",),
     "PersistentVolumeSpec": ("photonPersistentDisk",),
@@ -68,7 +74,13 @@ def field_problems(type_: type, value: dict[str, Any]) -> list[str]:
     """Return a message for each suspect field of a document that decodes as `type_`."""
     if value.get("kind") != "Node":  # users write no other status
         value = {key: item for key, item in value.items() if key != "status"}
-    return list(_check_struct(type_, value, ""))
+    problems = list(_check_struct(type_, value, ""))
+    if not is_inventoried(value):
+        return problems
+    hinted = {problem.partition("; ")[0]: problem for problem in problems if problem.startswith(_UNKNOWN)}
+    unknown = (f"{_UNKNOWN} {path} is ignored" for path in unknown_fields(value))
+    others = [problem for problem in problems if not problem.startswith(_UNKNOWN)]
+    return [hinted.get(text, f"{text}; {_NO_SUCH_FIELD}") for text in unknown] + others
 
 
 @cache
@@ -91,7 +103,7 @@ def _check_struct(struct: type, value: dict[str, Any], path: str) -> Iterator[st
     for key, item in value.items():
         if key not in fields:
             if hint := _hint(struct, key):
-                yield f"unknown field {child(path, key)} is ignored; {hint}"
+                yield f"{_UNKNOWN} {child(path, key)} is ignored; {hint}"
         elif key not in _FREE_TEXT:
             yield from _check(fields[key], item, f"{path}.{key}" if path else key)
 

@@ -14,11 +14,15 @@ if TYPE_CHECKING:
 
 
 class StatefulSetRollout(Rollout):
-    """Deletes pods from the highest ordinal down to the partition, and recreates each with its claims."""
+    """Deletes pods from the highest ordinal down to the partition, and recreates each with its claims.
+
+    The strategy Recreate deletes all old pods first.
+    """
 
     def __init__(self, world: World, workload: Workload) -> None:
         super().__init__(world, workload)
         _, self._unavailable = self._resolve(0, 1, round_up=False)
+        self._recreates = workload.strategy.type == "Recreate"
         self._order = sorted(self.old.pods.values(), key=self._ordinal)
         present = set(map(self._ordinal, self._controller.pods()))
         self._missing = sorted(set(range(workload.first_ordinal, workload.first_ordinal + self.wanted)) - present)
@@ -26,11 +30,15 @@ class StatefulSetRollout(Rollout):
     @property
     def limits(self) -> str:
         """The strategy's resolved parameters, for messages."""
+        if self._recreates:
+            return "Recreate"
         partition = self.workload.strategy.rolling_update.partition
         return f"maxUnavailable {self._unavailable}" + (f", partition {partition}" if partition else "")
 
     def step(self) -> bool:
         """Recreate missing pods, or else delete old ones. OrderedReady waits for every unavailable pod."""
+        if self._recreates and self._delete(self.old.pods.values()):
+            return True
         if self._missing:
             return self._recreate()
         unavailable = len(self.old.unavailable) + len(self.new.unavailable)

@@ -7,6 +7,7 @@ from typing import Final
 
 from scheduler.api.admission import WORKLOAD_RESOURCES
 from scheduler.api.resources import RESOURCES
+from scheduler.framework.pod_reasons import Wait
 
 
 def _words(text: str) -> frozenset[str]:
@@ -31,6 +32,7 @@ WORDS: Final = KINDS.union(
     _words("Pending Running Succeeded Failed Active Available Bound Released Lost Ready ContainersReady Initialized"),
     _words("PodScheduled PodReadyToStartContainers DisruptionTarget PodResizePending PodResizeInProgress Infeasible"),
     _words("Deferred InProgress Unschedulable SchedulingGated SchedulerError PreemptionByScheduler"),
+    (wait.reason for wait in Wait),
     _words("MemoryPressure DiskPressure PIDPressure NetworkUnavailable"),
     # Nodes.
     _words("RestartAllContainersOnContainerExits UserNamespacesHostNetworkSupport VolumeBindMountOptions"),
@@ -52,7 +54,7 @@ WORDS: Final = KINDS.union(
     _words("RollingUpdate Recreate OnDelete OrderedReady Parallel Indexed NonIndexed Allow Forbid Replace"),
     _words("scale paused"),
     _words("spec.selector spec.podManagementPolicy spec.volumeClaimTemplates spec.template"),
-    _words("spec.completionMode spec.completions"),
+    _words("spec.completionMode spec.completions spec.scheduling"),
 )
 """Enum values, kinds, API versions and well-known drivers."""
 

@@ -109,6 +109,7 @@ KEPT: Final = frozenset(
         "Workload.immutable_field",
         "Workload.kind",
         "Workload.owner",
+        "Workload.unsupported",
     }
 )
 """Fields that hold enum values, amounts and times. A value is kept only if the allowlist has it."""

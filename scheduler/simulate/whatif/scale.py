@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
+from scheduler.api.unsupported import refusal
 from scheduler.simulate.admission.create import admit_input
 from scheduler.simulate.controllers.ownership import Ownership
 from scheduler.simulate.controllers.reconcile import check_limits, controller_for, reconcile
@@ -63,6 +64,8 @@ class Scale(msgspec.Struct, frozen=True):
             latest = newest(ownership.pods(key))
             assert latest is not None  # a workload is known by its pods or by its template
             workload = Workload(*key, "/".join(key), 0, "", latest)
+        if workload.unsupported:
+            raise ChangeError(f"cannot scale {workload.title}: {refusal('it', workload.unsupported)}")
         controller = controller_for(world, workload.scaled(self.replicas))
         check_limits(world, [controller])
         before = len(controller.pods())
