@@ -122,7 +122,6 @@ def assemble(
         keep_alive=lambda: scheduler.lock.renew(),
         before_evicting=before_evicting,
         clock=clock,
-        release=gates.release,
     )
     profiles = build_profiles(config, registry, handle, source=source)
     queue = _queue_type(state, gates)(

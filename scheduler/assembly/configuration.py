@@ -80,7 +80,7 @@ def check_plugins(
     config: KubeSchedulerConfiguration, *, gates: FeatureGates, registry: Mapping[str, Factory], source: str
 ) -> list[Profile]:
     """Validate plugin arguments by building the profiles on an empty cluster, and return them. Raises ConfigError."""
-    handle = Handle(ClusterState(), MemoryWriter(MemoryCluster()), gates.enabled, release=gates.release)
+    handle = Handle(ClusterState(release=gates.release), MemoryWriter(MemoryCluster()), gates.enabled)
     return list(build_profiles(config, registry, handle, source=source).values())
 
 

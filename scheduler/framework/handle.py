@@ -16,7 +16,6 @@ from scheduler.framework.pod_index import PodIndex
 from scheduler.framework.waiting import WaitingPods
 from scheduler.framework.watched import Declarations, Watched
 from scheduler.metrics.scheduler_metrics import SchedulerMetrics
-from scheduler.version import BASE_RELEASE, Release
 
 if TYPE_CHECKING:
     from scheduler.api.kinds import Kind
@@ -24,6 +23,7 @@ if TYPE_CHECKING:
     from scheduler.cache.pods import PodInfo
     from scheduler.cache.state import ClusterState
     from scheduler.framework.interface import Plugin
+    from scheduler.version import Release
 
 T = TypeVar("T")
 
@@ -142,8 +142,11 @@ class Handle(msgspec.Struct, frozen=True):
     """Tells `--stall-timeout` that a long search, which is certain to end, has advanced."""
     before_evicting: Callable[[PodInfo, Sequence[PodInfo]], Awaitable[str]] = _reserve_nothing
     """(preemptor, victims) -> "" once the preemptor's nodes are reserved against other schedulers, or why not."""
-    release: Release = BASE_RELEASE
-    """The emulated Kubernetes release, such as (1, 37). It selects the behavior that no feature gate controls."""
+
+    @property
+    def release(self) -> Release:
+        """The emulated Kubernetes release, such as (1, 37). It selects the behavior that no feature gate controls."""
+        return self.state.release
 
     def watched(self, kind: Kind[T]) -> Watched[T]:
         """Return the cached objects of a kind in the plugin's `watches`."""

@@ -115,8 +115,8 @@ class ActiveConfiguration:
         """
         config = self._with(given)
         discard = MemoryWriter(MemoryCluster())
-        handle = Handle(self._handle.state, discard, self._gates.enabled, release=self._gates.release)
-        handle = replace(handle, polls=self._handle.polls, pod_index=self._handle.pod_index, clock=self._handle.clock)
+        handle = Handle(self._handle.state, discard, self._gates.enabled, polls=self._handle.polls)
+        handle = replace(handle, pod_index=self._handle.pod_index, clock=self._handle.clock)
         profile = self._build(config, handle, "")[given["schedulerName"]]
         self._handle.declarations.watch(profile, watched_kinds([profile]))
         self._handle.polls.keep(profile, polls_of([profile]))
@@ -172,7 +172,7 @@ class ActiveConfiguration:
     def _validated(self, document: Mapping[str, Any], source: str) -> KubeSchedulerConfiguration:
         """Load and validate a document, instantiating plugins on an empty cluster to check their arguments."""
         config = load_config(document, source=source, known_plugins=self._registry, feature_gates=self._gates)
-        handle = Handle(ClusterState(), MemoryWriter(MemoryCluster()), self._gates.enabled, release=self._gates.release)
+        handle = Handle(ClusterState(release=self._gates.release), MemoryWriter(MemoryCluster()), self._gates.enabled)
         trial = self._build(config, handle, source)
         problems = []
         for place, (name, profile) in enumerate(trial.items()):

@@ -132,14 +132,7 @@ class CaseRunner:
         state = ClusterState(self._gates.release)
         config = self._config(case.get("config"))
         writers = _writers(state, case.get("binding"))
-        handle = Handle(
-            state,
-            writers,
-            self._gates.enabled,
-            metrics=self._metrics,
-            volume_writer=writers,
-            release=self._gates.release,
-        )
+        handle = Handle(state, writers, self._gates.enabled, metrics=self._metrics, volume_writer=writers)
         profiles = build_profiles(config, self._registry, handle, source="config")
         kinds = list(watched_kinds(profiles.values()))
         decoded = [_decoded(f"objects[{index}]", value, kinds) for index, value in enumerate(_list(case, "objects"))]

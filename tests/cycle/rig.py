@@ -98,7 +98,7 @@ class Rig:
             "journal": journal,
         }
         if plugins:
-            state = ClusterState()
+            state = ClusterState(gates.release)
             if not any(isinstance(plugin, BindPlugin) for plugin in plugins):
                 plugins = (*plugins, DefaultBinder(write))
             profiles = {PROFILE: profile_of(*plugins, **profile)}
@@ -125,7 +125,7 @@ class Rig:
             self.scheduler.algorithm.percentage_of_nodes_to_score = percentage
 
             def remake(state: ClusterState) -> Profile:
-                handle = Handle(state, write, gates.enabled, release=gates.release)
+                handle = Handle(state, write, gates.enabled)
                 return build_profiles(config, IN_TREE, handle)[PROFILE]
 
             self.scheduler.profiles[PROFILE].remake = remake
