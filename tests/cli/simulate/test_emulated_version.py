@@ -116,7 +116,8 @@ def test_a_workload_with_a_scheduling_policy_gets_no_pods_and_fails_the_check(ru
     assert len(result(run, "-f", file_of(run, node("n1"), workload(kind)), "--fail-on", "pending")[0]) == 2
     path = file_of(run, node("n1"), workload(kind, scheduling={"schedulingPolicy": {"gang": {}}}))
     if saved is not None:
-        assert run("-f", path, *saved, "--snapshot", path := str(run.directory / "s.tar.zst")) == 0
+        manifest, path = path, str(run.directory / "s.tar.zst")
+        assert run("-f", manifest, *saved, "--snapshot", path) == 0
     decisions, findings = result(run, "-f", path, "--fail-on", "pending", status=1)
     assert decisions == {}
     assert [each["pods"] for each in findings if f"it uses spec.scheduling, {UNSUPPORTED}" in each["message"]] == [2]
