@@ -9,6 +9,7 @@ import yaml
 
 from scheduler.api.objects import Pod
 from scheduler.assembly.errors import ManifestError
+from scheduler.assembly.skew import ClusterVersion
 from scheduler.cli import remote
 from scheduler.cli.main import main
 from scheduler.client.auth import Connection
@@ -254,3 +255,12 @@ def test_kubectl_forms_name_a_pod(scheduler, capsys, line):
 def test_a_malformed_target_is_rejected(scheduler, capsys, line):
     assert main(["explain", *line.split()]) == 2
     assert "name one object" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("command", ["explain pod web-1", "pending"])
+@pytest.mark.parametrize(("release", "warns"), [((1, 34), False), ((1, 39), True)])
+def test_a_scheduler_that_is_older_than_its_cluster_causes_a_warning(scheduler, capsys, command, release, warns):
+    overview = ClusterVersion("v1", "Upgrade Berth.", release).added_to(scheduler.decisions_known.overview())
+    scheduler.decisions_known.overview = lambda: overview
+    assert main(command.split()) == 0
+    assert ("berth: warning: Upgrade Berth." in capsys.readouterr().err) == warns

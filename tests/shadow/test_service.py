@@ -93,3 +93,12 @@ async def test_inside_a_pod_the_kubeconfig_variable_is_used(server, kubeconfig, 
     monkeypatch.delenv("KUBERNETES_SERVICE_PORT", raising=False)
     await ShadowService(settings(""), extent=Extent(seconds=0)).run()
     assert "/api/v1/pods" in {request.path for request in server.requests}
+
+
+@pytest.mark.parametrize(("pinned", "release"), [((), (1, 38)), ((1, 37), (1, 37))])
+async def test_the_clusters_release_is_emulated_unless_another_is_pinned(server, observed, pinned, release):
+    serve(server)
+    server.on("GET", "/version", reply({"gitVersion": "v1.38.0"}))
+    service = ShadowService(observed(emulated_version=pinned), extent=Extent(seconds=0))
+    report = await service.run()
+    assert (service._assemble().state.release, bool(report.version_warning)) == (release, bool(pinned))
