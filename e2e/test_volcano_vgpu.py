@@ -70,12 +70,16 @@ class Gpus(Workloads):
             Berth(self.cluster, flag, name=f"{self.namespace}-{name}", config=configuration(**config))
         )
 
-    def submit(self, group, *amounts, resource=vgpu.MEMORY, **spec):
-        """Create a gang with one member for each amount."""
+    def submit(self, group, *amounts, resource=vgpu.MEMORY, cards=1, init=False, **spec):
+        """Create a gang with one member for each amount. With `init`, an init container asks for it."""
         self.group(group, len(amounts), **spec)
         for index, amount in enumerate(amounts):
             manifest = pod(f"{group}-{index}", self.namespace, scheduler="volcano", **spec)
-            manifest["spec"]["containers"][0]["resources"]["limits"] = {vgpu.NUMBER: 1, resource: amount}
+            limits = {resource: amount, **({vgpu.NUMBER: cards} if cards else {})}
+            if init:
+                manifest["spec"]["initContainers"] = [{"name": "init", "image": "x", "resources": {"limits": limits}}]
+            else:
+                manifest["spec"]["containers"][0]["resources"]["limits"] = limits
             manifest["metadata"]["annotations"] = {GROUP_NAME: group}
             self.api.create(manifest)
 
@@ -129,9 +133,14 @@ def test_pods_get_their_own_cards_wait_for_room_and_preempt(work):
     assert cards[0][0] == cards[2][0] != cards[1][0] or cards[1][0] == cards[2][0] != cards[0][0]
     eventually("the lock is released", lambda: not work.is_locked())
 
-    work.submit("late", 70, resource=vgpu.PERCENT)
-    work.wait_for_condition(f"{work.pods}/late-0", "1 node(s) had no vGPU card with 70% of the memory free")
+    work.submit("late", 700)
+    work.wait_for_condition(f"{work.pods}/late-0", "1 node(s) had no vGPU card with 700 of memory free")
     work.api.delete(f"{work.pods}/late-0")
+
+    work.submit("part", 10, resource=vgpu.PERCENT)
+    work.wait_for_condition(f"{work.pods}/part-0", f"does not advertise {vgpu.PERCENT}")
+    assert work.api.get(f"{work.pods}/part-0")["status"]["conditions"][0]["reason"] == "UnsupportedField"
+    work.api.delete(f"{work.pods}/part-0")
 
     work.submit("urgent", 1000, priorityClassName="high")
     work.wait_for_condition(f"{work.pods}/urgent-0", "once resource is released")
@@ -147,6 +156,24 @@ def test_pods_get_their_own_cards_wait_for_room_and_preempt(work):
     assert work.card_of("urgent-0")[1] == 1000
     assert berth.stop() == 0
     assert "forbidden" not in berth.log
+
+
+@pytest.mark.parametrize(
+    "version", [*(pytest.param(old, marks=pytest.mark.long) for old in ("v1.10", "v1.12")), "v1.11"]
+)
+def test_pods_get_their_own_shares_after_those_that_the_plugin_never_serves(work, version):
+    work.plugin.version, work.plugin.rejects = version, {"rejected-0"}
+    leader = work.start("first")
+    work.submit("bare", 100, cards=0)
+    work.wait_for_status(f"{work.pods}/bare-0", phase="Running")
+    work.submit("rejected", 900)
+    work.wait_for_status(f"{work.pods}/rejected-0", phase="Failed")
+    assert (leader.stop(), work.is_locked()) == (0, True)
+    work.start("second")
+    work.submit("next", 200)
+    work.submit("warm", 300, init=True)
+    assert [work.card_of(name)[1] for name in ("next-0", "warm-0")] == [200, 300]
+    assert work.notes("rejected-0")[vgpu.TO_ALLOCATE] == ""
 
 
 def test_without_the_lock_a_gang_is_bound_at_once(work):
@@ -210,7 +237,10 @@ def test_the_example_policy_stops_owners_but_not_the_scheduler_or_the_plugin(wor
     forged["metadata"]["annotations"] = {vgpu.TO_ALLOCATE: f"{work.namespace}-0,NVIDIA,1000,100:"}
     policy, binding = yaml.safe_load_all((EXAMPLE / "policy.yaml").read_text())
     work.apply_policy(policy, binding, lambda: work.api.request("POST", f"{work.pods}?dryRun=All", forged))
+    work.plugin.rejects = {"dead-0"}
     work.start()
+    work.submit("dead", 900)
+    work.wait_for_status(f"{work.pods}/dead-0", phase="Failed")
     work.submit("gang", 600)
     assert work.card_of("gang-0") == (0, 600)
     path = f"{work.pods}/gang-0"

@@ -11,7 +11,7 @@ from e2e.chaos.arenas import Arena
 from e2e.chaos.gangs import retry
 from e2e.chaos.history import Queue
 from e2e.chaos.store import ARENA, GROUP_ANNOTATION
-from e2e.chaos.workload import NODES
+from e2e.chaos.workload import NODES, PODS
 
 if TYPE_CHECKING:
     from e2e.chaos.history import Node
@@ -20,6 +20,7 @@ VGPU = "vgpu"
 _CARDS = (2, 1)
 _PODS_PER_CARD = 2
 _MEMORY = 400
+_SERVED = {vgpu.TO_ALLOCATE: "", vgpu.TIME: str(vgpu.NEVER), vgpu.PHASE: "success"}
 _TICK = 0.1
 _LOCK_EXPIRY = 5.0
 """Replaces the five minutes after which the lock of a leader that died before its bind expires."""
@@ -38,7 +39,7 @@ class ShareArena(Arena):
             await retry(self._api.create, vgpu.gpu_node(f"{ARENA}-{VGPU}-{number}", cards, **dedicated))
 
     async def release_locks(self) -> None:
-        """Play the device plugin until cancelled: release a node's lock once a new pod is bound there."""
+        """Play the device plugin until cancelled: serve each new pod, and release its node's lock."""
         served: set[str] = set()
         while True:
             await asyncio.sleep(_TICK)
@@ -47,6 +48,8 @@ class ShareArena(Arena):
                 new = {name for name, host in bound.items() if host == node.name} - served
                 if new or time.monotonic() - node.time > _LOCK_EXPIRY:
                     served |= new
+                    for name in new:
+                        await self._workload.patch(f"{PODS}/{name}", {"metadata": {"annotations": _SERVED}})
                     await self._release(node)
 
     async def _release(self, node: Node) -> None:

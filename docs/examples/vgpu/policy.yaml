@@ -1,5 +1,6 @@
-# Lets only the device plugin write the annotations that assign cards. A scheduler sets them through pods/binding,
-# which this policy does not match. Change the user name if the plugin runs under another ServiceAccount.
+# Lets only the device plugin write the annotations that assign cards. A scheduler sets them through pods/binding and
+# withdraws them through pods/status, which this policy does not match.
+# Change the user name if the plugin runs under another ServiceAccount.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -96,7 +96,9 @@ class Allocator(RecheckedReserve, PreBindPlugin, Cards, Participant):
             )
         if not (asks := self.asks(pod)):
             return ""
-        return restrictions_of(pod.vgpu_options).refusal or container_refusal(asks, one_container=self._one_container)
+        if (mode := restrictions_of(pod.vgpu_options).refusal) and not self._has_unregistered_node():
+            return mode
+        return container_refusal(asks, one_container=self._one_container)
 
     def rejections(self, pod: PodInfo) -> list[Rejection]:
         """Return the nodes whose cards cannot take a pod, by what they lack."""
@@ -115,6 +117,8 @@ class Allocator(RecheckedReserve, PreBindPlugin, Cards, Participant):
             )
             for reason in set(ledger.refused.values())
         ]
+        if refusal := restrictions_of(pod.vgpu_options).refusal:
+            return [*found, self._rejection(refusal, registered)]
         unknown = self._mask(ledger.unknown_rows)
         for mask, text in self._choice(pod, None).lacks:
             for part, suffix in ((mask & registered & ~unknown, ""), (mask & unknown, _UNKNOWN)):
@@ -221,6 +225,12 @@ class Allocator(RecheckedReserve, PreBindPlugin, Cards, Participant):
                 return f"vGPU card {ledger.registrations[row].cards[card].uuid} no longer has room for the pod"
         return ""
 
+    def _has_unregistered_node(self) -> bool:
+        """Return whether a node has the resources but no registration, and so accepts a pod of any mode."""
+        table, names = self._table, self.ledger.names
+        amounts = table.allocatable[[table.lookup(names.number), table.lookup(names.memory)], : table.size]
+        return bool((amounts.any(0) & ~self._mask(self.ledger.registrations)).any())
+
     def _lacks_names(self, pod: PodInfo) -> bool:
         """Return whether the pod has an extended resource while the ConfigMap, which could name it, is unreadable."""
         return bool(self.config.error and card_key(pod))
@@ -231,7 +241,9 @@ class Allocator(RecheckedReserve, PreBindPlugin, Cards, Participant):
             return not (self._lacks_names(pod) and row in self.ledger.registrations)
         if self.config.error or row in self.ledger.refused:
             return False
-        return None if self.ledger.counts[row] else True
+        if not self.ledger.counts[row]:
+            return True
+        return False if restrictions_of(pod.vgpu_options).refusal else None
 
     def _shares(self, pod: PodInfo, row: int) -> str:
         """Return the annotation for a pod that fits. Cards that are free now are preferred to those of victims."""

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
 import logging
+import weakref
 from typing import TYPE_CHECKING, Final
 
 from scheduler.api import vgpu
@@ -24,6 +26,8 @@ RETRY_AFTER: Final = 30.0
 BLOCKED: Final = "had a pod with a dead vGPU assignment that Berth could not withdraw (its log names the pod to delete)"
 
 _ATTEMPTS: Final = 5
+_OTHER_NODE: Final = 2.0
+"""Seconds that a bind waits for a withdrawal on another node, which a tenant's admission webhook could delay."""
 _WITHDRAWN: Final = {vgpu.TO_ALLOCATE: "", vgpu.ASSIGNED_TIME: vgpu.NEVER}
 _UNSERVED: Final = (
     "The pod has started, but the vGPU device plugin has not handed over its assignment. "
@@ -43,6 +47,7 @@ class Withdrawals:
         self._handle = handle
         self._failed: dict[str, tuple[Assignment, float]] = {}
         """By UID, the assignments that could not be withdrawn, and when."""
+        self._turns: weakref.WeakValueDictionary[str, asyncio.Lock] = weakref.WeakValueDictionary()
 
     def dead(self, node: str) -> list[Assignment]:
         """Return the dead assignments that name a node."""
@@ -76,16 +81,26 @@ class Withdrawals:
     async def clear(self, node: str) -> None:
         """Withdraw what is `due`. Raises WithdrawalError if an assignment of this node remains."""
         for each in self.due(node):
-            try:
-                await self._withdraw(each)
-            except (ApiError, DecodeError, NotLeadingError, TransportError) as exc:
-                log.error("Cannot withdraw the vGPU assignment of pod %s/%s: %s", each.namespace, each.name, exc)
-                self._failed[each.uid] = each, self._handle.clock()
-                if each.node == node:
-                    raise WithdrawalError(f'node "{node}" {BLOCKED}') from exc
-            else:
-                if each in self.assignments.on(each.node):  # The watch may take a while.
-                    self.assignments.remove_pod(each.uid)
+            if not await self._try(each, within=None if each.node == node else _OTHER_NODE) and each.node == node:
+                raise WithdrawalError(f'node "{node}" {BLOCKED}')
+
+    async def _try(self, dead: Assignment, within: float | None) -> bool:
+        """Return whether an assignment is gone. Binds that need the same withdrawal share one request."""
+        start = self._handle.clock()
+        try:
+            async with asyncio.timeout(within), self._turns.setdefault(dead.uid, asyncio.Lock()):
+                if dead.uid in self._failed and self._failed[dead.uid][1] >= start:
+                    return False
+                if any(each.uid == dead.uid for each in self.dead(dead.node)):
+                    await self._withdraw(dead)
+                    if dead in self.assignments.on(dead.node):  # The watch may take a while.
+                        self.assignments.remove_pod(dead.uid)
+        except (ApiError, DecodeError, NotLeadingError, TimeoutError, TransportError) as exc:
+            reason = str(exc) or "no response"
+            log.error("Cannot withdraw the vGPU assignment of pod %s/%s: %s", dead.namespace, dead.name, reason)
+            self._failed[dead.uid] = dead, self._handle.clock()
+            return False
+        return True
 
     async def _withdraw(self, dead: Assignment) -> None:
         """Patch the pod under its resource version, since it may have been bound or replaced meanwhile."""

@@ -5,7 +5,7 @@ import pytest
 from e2e.vgpu import VERSIONS
 from scheduler.api import vgpu
 from scheduler.volcano.vgpu import allocator
-from tests.volcano.vgpu.rig import DEVICE_CONFIG, VgpuRig, conf, gpu_pod, holder, share, with_init
+from tests.volcano.vgpu.rig import DEVICE_CONFIG, VgpuRig, conf, gpu_node, gpu_pod, holder, share, with_init
 
 each_version = pytest.mark.parametrize("version", VERSIONS)
 each_kind = pytest.mark.parametrize("fields", [{}, {"restartPolicy": "Always"}], ids=["init", "sidecar"])
@@ -82,6 +82,14 @@ async def test_a_refused_pod_says_why_evicts_nothing_and_is_offered_no_node(pod,
     assert waiting.message == waiting.refusal
     assert rig.explain().facts == (f"g0: {waiting.refusal}",)
     assert not rig.helps()
+
+
+async def test_as_in_volcano_a_node_without_a_registration_takes_a_pod_of_any_mode():
+    rig = VgpuRig("a")
+    rig.put(gpu_node("n1", None))
+    rig.submit(REFUSED["mig"][0])
+    await rig.turn()
+    assert rig.shares("g0") == [""]
 
 
 async def test_the_other_members_of_a_group_run_without_a_refused_one():

@@ -1,11 +1,14 @@
 """No dead assignment reaches the next pod, with any supported version of the device plugin."""
 
+import asyncio
+
 import pytest
 
 from e2e.vgpu import VERSIONS
 from scheduler.api import vgpu
 from scheduler.client.errors import ApiError, TransportError
 from scheduler.config.volcano.load import parse_conf
+from scheduler.volcano.vgpu import withdrawal
 from scheduler.volcano.vgpu.withdrawal import BLOCKED, RETRY_AFTER, Withdrawals
 from tests.cycle.group.rig import member
 from tests.volcano.vgpu.rig import VgpuRig, assigned, conf, gpu_pod, share
@@ -146,6 +149,27 @@ async def test_a_failed_withdrawal_closes_only_its_node_to_vgpu_pods(error, lock
     assert "assignment of pod default/a0" in caplog.text
     await rig.turn(RETRY_AFTER)
     assert rig.admit("b0", "v1.12") == "a,20,0:"
+
+
+async def test_binds_share_one_withdrawal(monkeypatch):
+    rig, patched, withdraw = rig_with(REJECTED), [], Withdrawals._withdraw
+
+    async def slowly(self, dead):
+        patched.append(dead.name)
+        await asyncio.sleep(0)
+        await withdraw(self, dead)
+
+    monkeypatch.setattr(Withdrawals, "_withdraw", slowly)
+    rig.submit(*(gpu_pod(f"b{index}", share(20)) for index in range(3)))
+    await rig.turn()
+    assert (rig.bound() - {"a0"}, patched) == ({"b0", "b1", "b2"}, ["a0"])
+
+
+async def test_a_withdrawal_that_hangs_on_another_node_stops_no_bind(monkeypatch):
+    monkeypatch.setattr(withdrawal, "_OTHER_NODE", 0.01)
+    monkeypatch.setattr(Withdrawals, "_withdraw", lambda *_: asyncio.Event().wait())
+    rig = rig_with(assigned("a0", node="other").on("other").set("status.phase", "Failed"))
+    assert await next_pod(rig) == "a,20,0:"
 
 
 async def test_a_simulation_withdraws_nothing():
