@@ -51,10 +51,12 @@ def add_parser(subparsers: SubParsers) -> None:
 
 def main(namespace: argparse.Namespace) -> int:
     """Print the effective configuration, the feature gates or the RBAC rules."""
-    from scheduler.assembly.configuration import all_plugins, check_plugins, read_config
+    from scheduler.assembly.configuration import all_plugins, check_plugins, read_document
     from scheduler.assembly.declarations import rbac_rules
     from scheduler.assembly.volcano_settings import read_volcano_settings
     from scheduler.cli.structured import as_json, as_yaml, printable_json, printable_yaml
+    from scheduler.config.ineffective import ineffective_settings
+    from scheduler.config.load import load_config
     from scheduler.config.render import to_json, to_yaml
 
     warnings: list[str] = []
@@ -64,7 +66,9 @@ def main(namespace: argparse.Namespace) -> int:
             text = gates.listing() + "\n"
         else:
             registry = all_plugins()
-            config = read_config(namespace.config, gates=gates, registry=registry)
+            document = read_document(namespace.config)
+            config = load_config(document, source=namespace.config, known_plugins=registry, feature_gates=gates)
+            warnings += ineffective_settings(document, namespace.config)
             profiles = check_plugins(config, gates=gates, registry=registry, source=namespace.config)
             volcano = read_volcano_settings(namespace, config)
             warnings += volcano.conf.warnings if volcano else ()

@@ -19,6 +19,7 @@ from scheduler.assembly.profiles import build_profiles
 from scheduler.cache.state import ClusterState
 from scheduler.client.memory import MemoryCluster, MemoryWriter
 from scheduler.config.errors import ConfigError, FieldError, plain
+from scheduler.config.ineffective import ineffective_settings
 from scheduler.config.load import load_config
 from scheduler.config.render import to_json_value
 from scheduler.config.types import DEFAULT_SCHEDULER_NAME
@@ -72,6 +73,7 @@ class ActiveConfiguration:
         self._document: Mapping[str, Any] = settings.document
         self._started = self._load(settings.document)
         self._config = self._started
+        self._warnings = ineffective_settings(settings.document)  # logged at startup
         self._overrides: Mapping[str, Mapping[str, Any]] = {}
         self._metrics.config_info.read(lambda: {(self.hash,): 1.0})
         # Prometheus sees the first increase of a counter only if it has scraped the zero before.
@@ -126,7 +128,7 @@ class ActiveConfiguration:
         """Replace the set of overrides. On ConfigError, nothing changes."""
         if overrides == self._overrides:
             return Change()
-        changed = self._apply(self._validated(_composed(self._document, overrides), self._source))
+        changed = self._activate(_composed(self._document, overrides))
         self._overrides = dict(overrides)
         return Change(changed)
 
@@ -140,7 +142,7 @@ class ActiveConfiguration:
         fresh = self._load(given)
         waiting = self._waiting_for_restart(fresh)
         document = self._live_part(given)
-        changed = self._apply(self._validated(_composed(document, self._overrides), self._source))
+        changed = self._activate(_composed(document, self._overrides))
         self._document = document
         self._metrics.config_restart_required.labels().set(1.0 if waiting else 0.0)
         return Change(changed, waiting)
@@ -158,6 +160,15 @@ class ActiveConfiguration:
 
     def _load(self, document: Mapping[str, Any]) -> KubeSchedulerConfiguration:
         return load_config(document, source=self._source, known_plugins=self._registry, feature_gates=self._gates)
+
+    def _activate(self, document: Mapping[str, Any]) -> tuple[str, ...]:
+        """Validate and apply a document, and log the ignored settings that it adds. Return the changed profiles."""
+        changed = self._apply(self._validated(document, self._source))
+        known, self._warnings = self._warnings, ineffective_settings(document)
+        for warning in self._warnings:
+            if warning not in known:
+                log.warning("%s", warning)
+        return changed
 
     def _with(self, given: Mapping[str, Any]) -> KubeSchedulerConfiguration:
         """Return the validated configuration with `given` replacing the profile of the same name."""

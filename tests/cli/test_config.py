@@ -68,3 +68,9 @@ def test_features_lists_the_gates(capsys):
 def test_warns_about_setting_a_ga_feature_gate(capsys):
     assert main(["config", "features", "--feature-gates", "DRAAdminAccess=true"]) == 0
     assert capsys.readouterr().err.startswith("berth: warning: setting GA feature gate")
+
+
+def test_a_setting_without_effect_causes_a_warning(file, capsys):
+    file.write_text(FILE + "  plugins: {multiPoint: {enabled: [{name: DeferredPodScheduling}]}}\n")
+    assert main(["config", "--config", str(file)]) == 0
+    assert "profiles[0].plugins: DeferredPodScheduling is ignored" in capsys.readouterr().err

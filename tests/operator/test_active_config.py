@@ -221,3 +221,11 @@ async def test_reload_counters_are_exported_before_the_first_reload() -> None:
     (family,) = Live().metrics.config_reloads.collect()
     values = {(sample.labels["source"], sample.labels["result"]): sample.value for sample in family.samples}
     assert values == {(source, result): 0 for source in ("file", "resource") for result in ("success", "rejected")}
+
+
+def test_a_new_setting_without_effect_is_logged_once(caplog: pytest.LogCaptureFixture) -> None:
+    live = Live()
+    for weight in (2, 3):
+        profile = {**BERTH, "percentageOfPlacementsToScore": 10, "plugins": weights(ImageLocality=weight)}
+        live.running.use({"berth": profile})
+    assert caplog.text.count("percentageOfPlacementsToScore is ignored") == 1

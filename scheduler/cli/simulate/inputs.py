@@ -40,6 +40,7 @@ class Given(msgspec.Struct, frozen=True):
     source: str
     takes_all: bool
     volcano: VolcanoConf | None = None
+    warnings: tuple[str, ...] = ()
 
 
 def check_usage(namespace: argparse.Namespace) -> None:
@@ -268,6 +269,7 @@ def read_config(
 ) -> Given:
     """Load the configuration from `path`, the input or the default, and apply `settings`. Raises ConfigError."""
     from scheduler.config.document import parse_document
+    from scheduler.config.ineffective import ineffective_settings
     from scheduler.config.load import load_config
     from scheduler.simulate.inputs.files import read_text
     from scheduler.simulate.inputs.manifests import ManifestError
@@ -281,10 +283,10 @@ def read_config(
             )
         given = (path, read_text(path))
     source, value = given if given is not None else ("", _DEFAULT_CONFIG)
+    value = parse_document(value, source=source) if isinstance(value, str) else value
     if settings:
-        value = parse_document(value, source=source) if isinstance(value, str) else value
         if isinstance(value, dict):
             value = with_settings(value, [parse_setting(text) for text in settings])
         source = source or "--set"
     config = load_config(value, source=source, known_plugins=registry, feature_gates=gates)
-    return Given(config, source, given is None)
+    return Given(config, source, given is None, warnings=tuple(ineffective_settings(value, source)))

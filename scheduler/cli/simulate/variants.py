@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from scheduler.cli.errors import warn
 from scheduler.cli.simulate.inputs import Given, apply_changes, base_world, input_world, read_config
 
 if TYPE_CHECKING:
@@ -93,16 +94,19 @@ class Setting(msgspec.Struct, frozen=True):
         return Reruns(world, partial(input_world, self.manifests), prepare, simulate, self.namespace.max_reruns)
 
     def configs(self) -> list[Given]:
-        """Return one configuration, or two to compare. Raises ConfigError and ManifestError."""
+        """Return one configuration, or two to compare, and print warnings. Raises ConfigError and ManifestError."""
         namespace: argparse.Namespace = self.namespace
         paths = namespace.configs or [""]
         settings = [namespace.settings] * len(paths)
         if namespace.compare:
             paths, settings = paths * 2, [[], namespace.settings]
-        return [
+        configs = [
             read_config(path, self.manifests, each, self.registry, self.gates)
             for path, each in zip(paths, settings, strict=True)
         ]
+        for warning in dict.fromkeys(warning for given in configs for warning in given.warnings):
+            warn(warning)
+        return configs
 
     def sides(self, changed: World, configs: list[Given]) -> tuple[tuple[str, str], tuple[_Side, _Side]]:
         """Return the names of the two sides, and a simulation factory for each."""
