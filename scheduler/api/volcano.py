@@ -33,8 +33,10 @@ SCHEDULER_NAME: Final = "berth.dev/scheduler-name"
 COOLDOWN_TIME: Final = "volcano.sh/cooldown-time"
 STRATEGY_TYPE: Final = "volcano.sh/resource-strategy-scoring-type"
 STRATEGY_WEIGHT: Final = "volcano.sh/resource-strategy-weight"
-PLUGIN_ANNOTATIONS: Final = frozenset({COOLDOWN_TIME, STRATEGY_TYPE, STRATEGY_WEIGHT})
-"""The pod annotations that only single plugins read."""
+QUEUE_GATE: Final = "scheduling.volcano.sh/queue-allocation-gate"
+"""The name of a scheduling gate, and of the annotation that lets the scheduler remove it if its value is "true"."""
+PLUGIN_ANNOTATIONS: Final = frozenset({COOLDOWN_TIME, STRATEGY_TYPE, STRATEGY_WEIGHT, QUEUE_GATE})
+"""The pod annotations that only single plugins or features read."""
 POD_ANNOTATIONS: Final = PLUGIN_ANNOTATIONS | frozenset(
     {GROUP_NAME, QUEUE_NAME, GROUP_MIN_MEMBER, TASK_SPEC, TASK_PRIORITY, PREEMPTABLE, TOPOLOGY_MODE, TOPOLOGY_TIER}
 )

@@ -7,7 +7,9 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from scheduler.api.type_names import KUBERNETES_GANGS
+from scheduler.app.periodic import every
 from scheduler.app.plugin_status import PluginStatus
+from scheduler.cycle.reasons import REVIEW_PERIOD, PodReasons
 from scheduler.framework.backlog import Backlog
 from scheduler.operator.active_config import ActiveConfiguration
 from scheduler.operator.config_reload import follow
@@ -62,8 +64,12 @@ class Operators:
         if settings.volcano is not None:
             from scheduler.app import volcano
 
-            self._volcano = volcano.VolcanoService(settings.volcano, scheduler, informers, transport)
+            self._volcano = volcano.VolcanoService(
+                settings.volcano, scheduler, informers, transport, upstream_reasons=settings.upstream_pod_reasons
+            )
         self._plugin_status = PluginStatus(scheduler, informers, transport)
+        self._reasons = PodReasons(scheduler, upstream=settings.upstream_pod_reasons)
+        scheduler.failures.wait_of = self._reasons.wait_of
 
     @property
     def active_settings(self) -> Settings:
@@ -89,6 +95,7 @@ class Operators:
         if self._volcano is not None:
             self._volcano.lead(supervisor)
         supervisor.start(self._plugin_status.run(supervisor), "status of the plugins' objects")
+        supervisor.start(every(REVIEW_PERIOD, self._scheduler.lock.deferring(self._reasons.review)), "reasons of pods")
         if KUBERNETES_GANGS in self._scheduler.group_schedulers:
             from scheduler.gangs.status import restore_conditions
 

@@ -41,13 +41,17 @@ class VolcanoService:
         informers: Informers,
         transport: Transport,
         on_signals_taken: Callable[[], None] | None = None,  # noqa: ARG002
+        *,
+        upstream_reasons: bool = False,
     ) -> None:
         runner, handle = runner_of(scheduler), scheduler.handle
         if runner is None or handle is None:
             raise ValueError("the scheduler was assembled without a Volcano profile")
         self._settings = settings
         self._runner = runner
-        reporter = StatusReporter(with_backlog(handle), settings.name, lambda: runner.conf)
+        reporter = StatusReporter(
+            with_backlog(handle), settings.name, lambda: runner.conf, upstream_reasons=upstream_reasons
+        )
         runner.listeners += [reporter.publish, VolcanoMetrics(handle).observe]
         self._operator = None
         if settings.has_operator:

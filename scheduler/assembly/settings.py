@@ -50,6 +50,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     - `yield_timeout`: the seconds that a pod may wait for other schedulers before its bind, or 0 for none.
     - `max_reserved_nodes`: the percentage of the nodes that may be reserved against other schedulers, or 0 for none.
     - `reservation_timeout`: the seconds after which a reservation ends.
+    - `upstream_pod_reasons`: whether waiting pods get the reasons of Volcano and scheduler-plugins.
     """
 
     config: KubeSchedulerConfiguration
@@ -74,6 +75,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     yield_timeout: float = YIELD_TIMEOUT
     max_reserved_nodes: int = MAX_RESERVED_NODES
     reservation_timeout: float = RESERVATION_TIMEOUT
+    upstream_pod_reasons: bool = False
 
     def with_gates_of(self, release: Release) -> Settings:
         """Return the settings with the feature gates of another release. Raises FeatureGateError."""

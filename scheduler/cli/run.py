@@ -136,6 +136,16 @@ def add_parser(subparsers: SubParsers) -> None:
         f"devices; 0 disables yielding (default {YIELD_TIMEOUT:g}s)",
     )
     own.add_argument(
+        "--upstream-pod-reasons",
+        type=go_bool,
+        nargs="?",
+        const=True,
+        default=False,
+        metavar="true|false",
+        help="give waiting pods the reasons of Volcano and scheduler-plugins, for programs that read their conditions; "
+        "autoscalers then add nodes for pods above a quota, and too few for Volcano gangs (default false)",
+    )
+    own.add_argument(
         "--max-reserved-nodes",
         type=_percentage,
         default=MAX_RESERVED_NODES,
@@ -244,6 +254,7 @@ def _settings(namespace: argparse.Namespace) -> Settings:
         grace=namespace.shutdown_grace_period,
         stall_timeout=namespace.stall_timeout,
         yield_timeout=namespace.yield_timeout,
+        upstream_pod_reasons=namespace.upstream_pod_reasons,
         max_reserved_nodes=namespace.max_reserved_nodes,
         reservation_timeout=namespace.reservation_timeout,
         reconcile_period=namespace.cache_reconcile_period,

@@ -8,17 +8,21 @@ from datetime import UTC, datetime
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
+from msgspec.structs import replace
+
 from scheduler.api.objects import PodCondition
 from scheduler.api.times import format_time
 from scheduler.client.events import truncate_note
 from scheduler.cycle import outcome
+from scheduler.cycle.group_scheduler import PermitGangs
 from scheduler.cycle.outcome import Failure
 from scheduler.cycle.rivals.pending import YIELDING
+from scheduler.framework.pod_reasons import REJECTED, Wait
 from scheduler.framework.runtime.post_filter import run_post_filters
 from scheduler.framework.status import Code
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Callable, Mapping
 
     from scheduler.cache.pods import PodInfo
     from scheduler.cache.state import ClusterState
@@ -47,7 +51,18 @@ def after_fit_error(profile: Profile, cycle: Cycle, fit_error: FitError, *, post
     if result.code is Code.ERROR:
         log.error("PostFilter plugins failed for pod %s: %s", cycle.pod.key, result.message)
     message = rejections.message(result.message)
-    return Failure(outcome.UNSCHEDULABLE, message, plugins, pending, result.nominated_node)
+    node = "" if result.nominated_node is None and _is_nominated_in_vain(profile, cycle) else result.nominated_node
+    return Failure(outcome.UNSCHEDULABLE, message, plugins, pending, node)
+
+
+def _is_nominated_in_vain(profile: Profile, cycle: Cycle) -> bool:
+    """Return whether a pod that does not fit on its nominated node cannot preempt, and no pod is leaving that node."""
+    pod, node = cycle.pod, cycle.pod.nominated_node_name
+    if not node or not (
+        pod.preemption_policy == "Never" or all(isinstance(p, PermitGangs) for p in profile.post_filter)
+    ):
+        return False
+    return not any(other.terminating for other in cycle.state.pods.on_node(node))
 
 
 class FailureHandler:
@@ -68,6 +83,8 @@ class FailureHandler:
         self._writer = writer
         self._recorders = recorders
         self._metrics = metrics
+        self.wait_of: Callable[[PodInfo], Wait] = lambda _pod: Wait.ROOM
+        """Says what a rejected pod without a nomination waits for, which decides the reason in its condition."""
 
     def handle(
         self, profile: Profile, entry: QueuedPod, failure: Failure, start: float, *, nominated_to: str = ""
@@ -92,6 +109,9 @@ class FailureHandler:
             node = pod.nominated_node_name if failure.nominated_node is None else failure.nominated_node
             self._state.nominations.add(pod, node)
             self.warn(profile, pod, failure.message, version=entry.written.version(pod.resource_version))
+            if failure.rejected and not node:
+                reason, message = self.wait_of(pod).condition(failure.message)
+                failure = replace(failure, reason=reason, message=message)
             if self._patch(pod, failure, nominated_to or pod.nominated_node_name):
                 entry.written.note(pod.resource_version)
                 if self._writer.pending_status(pod.uid) is not None:
@@ -109,6 +129,14 @@ class FailureHandler:
             self._queue.add_unschedulable(entry)
         except ValueError as exc:
             log.error("%s", exc)
+
+    def restate(self, pod: PodInfo, wait: Wait) -> None:
+        """Change the reason of a pod whose last attempt was rejected. Any other pod is left alone."""
+        old, pending = pod.scheduled_condition, self._writer.pending_status(pod.uid)
+        if pending is not None:
+            old = pending.conditions.get(_SCHEDULED, old)
+        if old is not None and old.reason in REJECTED:
+            self._patch(pod, Failure(*wait.condition(old.message), nominated_node=None), "")
 
     def clear_nomination(self, pod: PodInfo) -> None:
         """Clear the nominated node in a pod's status."""

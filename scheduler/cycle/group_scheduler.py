@@ -62,6 +62,10 @@ class GroupScheduler(Protocol):
         del pod
         return 0
 
+    def is_incomplete(self, pod: PodInfo) -> bool:
+        """Return whether a pending member of the ordinary profiles waits for its PodGroup or for more members."""
+        return not self.missing_members(pod)
+
     def own_profile(self) -> Profile | None:
         """Return the profile that places its pods, or None if those are the scheduler's ordinary profiles."""
         return None
@@ -110,6 +114,7 @@ class PermitGangs(GroupScheduler, abc.ABC):
 
     group_explainer_path = "scheduler.gangs.explain.permit:PermitExplainer"
     needs_finished_pods = False
+    name: str
 
     @abc.abstractmethod
     def group_name(self, pod: PodInfo) -> str:

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from scheduler.cycle.algorithm import NoNodesError
 from scheduler.cycle.handlers import EventHandlers
 from scheduler.explain.agreement import agreement
+from scheduler.framework.pod_reasons import REJECTED
 from scheduler.framework.status import PluginError
 from scheduler.plugins.dynamic_resources.demand import needs_devices
 from scheduler.shadow.bind_order import decide, explanation
@@ -245,9 +246,9 @@ def _has_failed(pod: PodInfo) -> bool:
 
 
 def _unschedulable_message(pod: PodInfo) -> str | None:
-    """Return the message of the pod's Unschedulable condition, if it has one."""
+    """Return the message of the pod's condition, if that says that it was rejected."""
     condition = pod.scheduled_condition
-    return condition.message if condition is not None and condition.reason == "Unschedulable" else None
+    return condition.message if condition is not None and condition.reason in REJECTED else None
 
 
 def _plural(count: int, what: str) -> str:

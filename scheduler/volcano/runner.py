@@ -30,6 +30,7 @@ from scheduler.volcano.evictions import Evictions
 from scheduler.volcano.kinds import POD_GROUPS, WATCHES
 from scheduler.volcano.model.result import Hold, SessionResult, SkippedJob, changed_keys
 from scheduler.volcano.model.task import TaskStatus
+from scheduler.volcano.reasons import Verdicts
 from scheduler.volcano.recovery import Recovery
 
 if TYPE_CHECKING:
@@ -89,6 +90,7 @@ class VolcanoRunner(GroupScheduler):
         self._executor = PlanExecutor(scheduler, self.retries, self._latest, self._evict)
         self._loops = EvictionLoops()
         self._costly = CostlySearches()
+        self._verdicts = Verdicts()
         self._holds = Holds(scheduler)
         self._trigger = Trigger(clock)
         self._timer: asyncio.TimerHandle | None = None
@@ -319,6 +321,7 @@ class VolcanoRunner(GroupScheduler):
         for key, job in result.jobs.items():
             if (reason := self._pause_reason(key)) is not None:
                 result.jobs[key] = replace(job, deferred=True, holds=(Hold(reason, stage="error"), *job.holds))
+        result.verdicts = self._verdicts.of(result, self._clock())
         self.last = result
         for listener in self.listeners:
             try:

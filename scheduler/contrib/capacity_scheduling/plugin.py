@@ -13,6 +13,7 @@ from scheduler.contrib.capacity_scheduling.amounts import Amounts, add, requests
 from scheduler.contrib.capacity_scheduling.ledger import Demand, Ledger
 from scheduler.contrib.capacity_scheduling.problems import Problems
 from scheduler.contrib.capacity_scheduling.quota import ELASTIC_QUOTAS
+from scheduler.sdk.autoscaling import Admit, QuotaPlugin, Wait
 from scheduler.sdk.preemption import PreemptionGuard, PreemptionPlugin, guard_preemption
 
 if TYPE_CHECKING:
@@ -24,6 +25,7 @@ _EXCEEDED: Final = sdk.unschedulable("global quota max exceeded")
 class CapacityScheduling(
     PreemptionPlugin,
     PreemptionGuard,
+    QuotaPlugin,
     sdk.PreFilterPlugin,
     sdk.ReservePlugin,
     sdk.EnqueueExtensions,
@@ -95,6 +97,30 @@ class CapacityScheduling(
             sdk.EventHint(sdk.EventResource.of(ELASTIC_QUOTAS.key), sdk.ActionType.ALL),
         ]
 
+    def new_admission(self) -> Admit:
+        """Make both checks of PreFilter. Waiting pods count only in their namespace, so that none holds up another."""
+        admitted: dict[str, Amounts] = {}
+
+        def admit(pods: Sequence[sdk.PodInfo]) -> Wait | None:
+            namespace = pods[0].namespace
+            if self._problems.error(namespace):
+                return Wait.QUOTA
+            if not self._watched.all(namespace):
+                return None
+            wanted = _total(pods)
+            if self._exceeds(namespace, wanted):
+                return Wait.QUOTA
+            add(wanted, admitted.get(namespace, {}))
+            if self._exceeds(namespace, wanted):
+                return Wait.QUOTA_TURN
+            admitted[namespace] = wanted
+            return None
+
+        return admit
+
+    def _exceeds(self, namespace: str, wanted: Amounts) -> bool:
+        return bool(self._ledger.above_max(namespace, wanted) or self._ledger.above_total(wanted))
+
     # preemption
 
     def why_not_eligible(self, cycle: sdk.Cycle) -> str:
@@ -152,15 +178,13 @@ class CapacityScheduling(
 
         def is_too_many(index: int) -> bool:
             wanted = {name: each[index] for name, each in sums.items() if each[index]}
-            return bool(self._ledger.above_max(cycle.pod.namespace, wanted) or self._ledger.above_total(wanted))
+            return self._exceeds(cycle.pod.namespace, wanted)
 
         return bisect_left(range(len(pods)), True, key=is_too_many)
 
     def group_check(self, cycle: sdk.Cycle, pods: Sequence[sdk.PodInfo]) -> Callable[[], bool]:
         """Make both checks of PreFilter for the sum of the requests, which decides as the members' own checks do."""
-        total: Amounts = {}
-        for pod in pods:
-            add(total, requests_of(pod))
+        total = _total(pods)
 
         def admits() -> bool:
             ledger = self._ledger
@@ -189,3 +213,10 @@ class CapacityScheduling(
         """Suggest a larger quota."""
         demand = survey.cycle.data.get(self.name)
         return () if demand is None else explain.suggestions(self._ledger, survey.pod.namespace, demand)
+
+
+def _total(pods: Iterable[sdk.PodInfo]) -> Amounts:
+    total: Amounts = {}
+    for pod in pods:
+        add(total, requests_of(pod))
+    return total

@@ -213,6 +213,10 @@ class Coscheduling(
         needed = gang.quorum(group.spec.min_member, pod.uid)
         return max(needed - len(gang.placed), 1) if len(gang.members) - len(gang.gated) >= needed else 0
 
+    def is_incomplete(self, pod: PodInfo) -> bool:
+        """Return whether the PodGroup is missing, or has too few members without gates."""
+        return self._find(pod) is None or not self.missing_members(pod)
+
     def quorum(self, key: GroupKey, group: PodGroup | None) -> Quorum:
         """Return the state of a gang. Raises PluginError for an invalid quantity in minResources."""
         gang = self._gangs[key]

@@ -38,6 +38,7 @@ from scheduler.volcano.kinds import POD_GROUPS, QUEUES
 from scheduler.volcano.model.result import SessionResult
 from scheduler.volcano.model.task import job_key
 from scheduler.volcano.nominations import new_nomination
+from scheduler.volcano.reasons import pods_to_ungate
 from scheduler.volcano.runner import VolcanoRunner, runner_of
 
 if TYPE_CHECKING:
@@ -206,6 +207,7 @@ class VolcanoSimulation(Simulation):
         if self.timeline is None:  # It counts the victims itself.
             self._record_evictions()
         unfinished = self._write_status()
+        self._remove_queue_gates()
         if self.timeline is None and self.runner.retries.next_due < math.inf:
             self._clock.time = max(self._clock.time, self.runner.retries.next_due) + self._longest_backoff
             unfinished = True
@@ -229,6 +231,11 @@ class VolcanoSimulation(Simulation):
                     self.cluster.patch_pod_status(meta.namespace, task.pod.name, task.pod.uid, nominated_node_name=node)
                     changed = changed or not node
         return changed
+
+    def _remove_queue_gates(self) -> None:
+        for gated in pods_to_ungate(self._last):
+            if (pod := self.cluster.get(PODS, gated.namespace, gated.name)) is not None:
+                self.cluster.put(replace(pod, spec=replace(pod.spec, scheduling_gates=())))
 
     def _record_evictions(self) -> None:
         for key, victim in self._last.evictions.items():

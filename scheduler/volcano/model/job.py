@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 from scheduler.api.quantity import parse
 from scheduler.api.resource_names import EPHEMERAL_STORAGE
 from scheduler.api.times import parse_time
-from scheduler.api.volcano import DEFAULT_QUEUE, INQUEUE, PENDING, RUNNING, SCHEDULED, PodGroup
+from scheduler.api.volcano import DEFAULT_QUEUE, INQUEUE, PENDING, QUEUE_GATE, RUNNING, SCHEDULED, PodGroup
 from scheduler.volcano.model.resource import EMPTY, MAX_AMOUNT, Resource
 from scheduler.volcano.model.subgroups import READY_STATUSES, SubGroup, SubGroups, counts_as_ready
 from scheduler.volcano.model.task import ALLOCATED_STATUSES, TaskStatus
@@ -261,7 +261,7 @@ class Job:
         return self._roles_met_with(TaskStatus.PIPELINED, TaskStatus.PENDING)
 
     def without_gated(self, resource: Resource) -> Resource:
-        """Subtract the requests of gated tasks, stopping at zero."""
+        """Subtract the requests of the tasks that have another gate than the queue gate, stopping at zero."""
         gated = self._gated.value()
         if gated.is_empty():
             return resource
@@ -302,5 +302,5 @@ class Job:
             self._pending.add(task.request, sign)
         elif status in ALLOCATED_STATUSES:
             self._allocated.add(task.request, sign)
-        if task.pod.gates:
+        if task.pod.gates and task.pod.gates != (QUEUE_GATE,):
             self._gated.add(task.request, sign)

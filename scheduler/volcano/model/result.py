@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 
 from scheduler.volcano.model.resource import EMPTY, Resource
+from scheduler.volcano.model.task import TaskStatus
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -14,7 +15,8 @@ if TYPE_CHECKING:
     from scheduler.api.volcano import PodGroup, PodGroupCondition, Queue
     from scheduler.cache.pods import PodInfo
     from scheduler.cycle.group.transaction import Plan
-    from scheduler.volcano.model.task import TaskStatus
+    from scheduler.framework.node_requests import Verdict
+    from scheduler.framework.pod_reasons import Wait
 
 INVALID_HIERARCHY: Final = "InvalidHierarchy"
 """The reason of a hold for a job whose queue is not a leaf below the root."""
@@ -62,7 +64,7 @@ class Eviction(msgspec.Struct, frozen=True):
 
 
 class WaitingTask(msgspec.Struct, frozen=True):
-    """A pod that the session did not bind, with the reason and message for its PodScheduled condition."""
+    """A pod that the session did not bind, with the reason and message that Volcano gives it."""
 
     pod: PodInfo
     status: TaskStatus
@@ -74,6 +76,21 @@ class WaitingTask(msgspec.Struct, frozen=True):
     fit_error: str = ""
     rejected_by: frozenset[str] = frozenset()
     """The plugins that rejected nodes for it."""
+    needed: bool = False
+    """Whether it is one of the tasks that the gang needs to be ready."""
+    rank: int = 0
+    """Its place in the order in which allocate tries the job's tasks."""
+    stale_nomination: bool = False
+    """Whether its pod has a nominated node that it cannot use."""
+    queue_gated: bool = False
+    """Whether its only scheduling gate is one that the scheduler removes."""
+    refusal: str = ""
+    """Why no node can ever run it."""
+
+    @property
+    def is_placeable(self) -> bool:
+        """Whether it is pending, and needs nothing but room on a node and in its queue."""
+        return self.status is TaskStatus.PENDING and not self.refusal and (self.queue_gated or not self.pod.gates)
 
 
 class JobResult(msgspec.Struct, frozen=True, kw_only=True):
@@ -98,6 +115,10 @@ class JobResult(msgspec.Struct, frozen=True, kw_only=True):
     pending: Resource = EMPTY
     deferred: bool = False
     """Whether the caller excluded it from an action, so that the messages may lack the real obstacle."""
+    obstacle: Wait | None = None
+    """What its pods wait for, if that is neither room nor a queue's limit."""
+    priority: int = 0
+    min_resources: Resource | None = None
 
 
 class SkippedJob(msgspec.Struct, frozen=True):
@@ -127,6 +148,26 @@ class QueueResult(msgspec.Struct):
     """Why the queue is not part of the hierarchy."""
 
 
+class Ceiling(msgspec.Struct, frozen=True):
+    """What a queue and its descendants could take in a cluster of any size, and what they have after the last action.
+
+    `allocatable` limits `allocated` when tasks are placed. `admissible` limits `committed` when groups are enqueued.
+    """
+
+    queue: str
+    allocatable: Resource
+    allocated: Resource
+    admissible: Resource
+    committed: Resource
+
+
+class QueueLimit(msgspec.Struct, frozen=True):
+    """The limits of a queue that no node can lift. `ceilings` are its own and its ancestors'."""
+
+    closed: bool
+    ceilings: tuple[Ceiling, ...]
+
+
 class GroupEvent(msgspec.Struct, frozen=True):
     """An event that a plugin wants recorded for a job's PodGroup."""
 
@@ -149,6 +190,10 @@ class SessionResult(msgspec.Struct, kw_only=True):
     jobs: dict[str, JobResult] = {}
     skipped: dict[str, SkippedJob] = {}
     queues: dict[str, QueueResult] = {}
+    limits: dict[str, QueueLimit] = {}
+    """For the queues with waiting jobs that have any."""
+    verdicts: Mapping[str, Verdict] = {}
+    """By job, which of its pods no node would help. The runner fills it in."""
     shared_queues: set[str] = set()
     """The queues in which another scheduler's jobs hold resources, which `queues` does not count."""
     total: Resource = EMPTY

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 
 from scheduler.api.resource_names import PODS
-from scheduler.api.volcano import GROUP_NAME, PLUGIN_ANNOTATIONS, PREEMPTABLE, TASK_PRIORITY, TASK_SPEC
+from scheduler.api.volcano import GROUP_NAME, PLUGIN_ANNOTATIONS, PREEMPTABLE, QUEUE_GATE, TASK_PRIORITY, TASK_SPEC
 from scheduler.config.volcano.types import as_bool
 from scheduler.volcano.model.resource import Resource
 
@@ -71,6 +71,11 @@ class Task(msgspec.Struct, gc=False, eq=False, kw_only=True):
     def gated(self) -> bool:
         """Whether the pod has scheduling gates."""
         return bool(self.pod.gates)
+
+    @property
+    def queue_gated(self) -> bool:
+        """Whether the pod's only scheduling gate is one that the scheduler removes once the queue has room."""
+        return self.pod.gates == (QUEUE_GATE,) and self.annotation(QUEUE_GATE) == "true"
 
     def with_pod(self, pod: PodInfo) -> Task:
         """Return a copy for a changed record of the same pod."""

@@ -44,14 +44,19 @@ class Account:
     """Why its parents do not lead to the root."""
 
     @property
+    def committed(self) -> Resource:
+        """What counts against the capability when another group is enqueued."""
+        return self.allocated + self.inqueue - self.elastic
+
+    @property
     def lineage(self) -> tuple[Account, ...]:
         """This account and its ancestors."""
         return (self, *self.ancestors)
 
 
-def flat_accounts(session: SessionView) -> dict[str, Account]:
-    """Return an account for every queue, ignoring parents."""
-    shared = _unguaranteed(session.total, session.queues.values())
+def flat_accounts(session: SessionView, total: Resource | None = None) -> dict[str, Account]:
+    """Return an account for every queue, ignoring parents. `total` replaces the cluster's resources."""
+    shared = _unguaranteed(total or session.total, session.queues.values())
     accounts = {
         name: Account(queue, (shared + queue.guarantee).capped(_declared_capability(queue, _NO_LIMIT)))
         for name, queue in session.queues.items()
@@ -60,10 +65,11 @@ def flat_accounts(session: SessionView) -> dict[str, Account]:
     return accounts
 
 
-def tree_accounts(session: SessionView) -> dict[str, Account]:
+def tree_accounts(session: SessionView, total: Resource | None = None) -> dict[str, Account]:
     """Return an account for every queue, linked to its ancestors. Raises HierarchyError.
 
     A queue whose parents do not lead to the root has an `error`. Its usage still counts towards the root.
+    `total` replaces the cluster's resources.
     """
     if ROOT_QUEUE not in session.queues:
         raise HierarchyError(f'queue "{ROOT_QUEUE}" does not exist')
@@ -74,7 +80,7 @@ def tree_accounts(session: SessionView) -> dict[str, Account]:
     root = session.queues[ROOT_QUEUE]
     limit = root.capability or EMPTY
     if limit.is_empty():
-        limit = Resource({name: UNLIMITED for name, _ in session.total.items()})
+        limit = Resource({name: UNLIMITED for name, _ in (total or session.total).items()})
     accounts = {ROOT_QUEUE: Account(root, limit)}
     stack = [(accounts[ROOT_QUEUE], limit)]
     while stack:

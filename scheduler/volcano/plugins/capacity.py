@@ -44,6 +44,11 @@ class Capacity(QueuePolicy, VictimQueueOrder, JobValid, GangEvictable):
             account.deserved = account.queue.deserved.capped(account.capability).at_least(account.queue.guarantee)
         return accounts
 
+    def accounts_in(self, total: Resource) -> dict[str, Account]:
+        """Return new accounts for a cluster with these resources, as a tree if the hierarchy is in use."""
+        is_tree = self.option.enabled(Switch.HIERARCHY) and not self._invalid
+        return tree_accounts(self.session, total) if is_tree else super().accounts_in(total)
+
     def share(self, account: Account) -> float:
         """Return the largest fraction that the queue uses of a deserved resource, or 1 if it deserves nothing."""
         return 1.0 if account.deserved.is_empty() else account.allocated.share_of(account.deserved)

@@ -38,6 +38,10 @@ class Proportion(QueuePolicy, Overused):
         """Return whether the queue has jobs and uses all that it deserves of every resource."""
         return account.queue.name in self._active and account.deserved.fits(account.allocated)
 
+    def most_allocatable(self, account: Account) -> Resource:
+        """Return the capability, or the guarantee where that is larger."""
+        return account.capability.at_least(account.queue.guarantee)
+
     def compare_queues(self, left: QueueInfo, right: QueueInfo) -> float:
         """Order by priority, then by share."""
         by_priority = right.spec.priority - left.spec.priority

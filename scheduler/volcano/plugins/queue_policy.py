@@ -5,8 +5,11 @@ from __future__ import annotations
 import abc
 from typing import TYPE_CHECKING
 
-from scheduler.volcano.model.resource import EMPTY, Resource
-from scheduler.volcano.model.result import Hold
+from scheduler.config.volcano.types import Switch
+from scheduler.volcano.model.resource import EMPTY, UNLIMITED, Resource
+from scheduler.volcano.model.result import Ceiling, Hold, QueueLimit
+from scheduler.volcano.model.roster import Roster
+from scheduler.volcano.plugins.accounts import flat_accounts
 from scheduler.volcano.plugins.admission import listing, overflow, reject
 from scheduler.volcano.session.plugin import (
     Accounting,
@@ -51,8 +54,7 @@ class QueuePolicy(QueueOrder, JobEnqueueable, Allocatable, Preemptive, Reclaimab
         if hold := self.check_open(self.session.queues[job.queue]):
             return hold
         for account in self.accounts[job.queue].lineage:
-            committed = account.allocated + account.inqueue - account.elastic
-            if hold := check_capability(account, committed, job.min_resources or EMPTY):
+            if hold := check_capability(account, account.committed, job.min_resources or EMPTY):
                 return reject(self.session, job, hold)
         return Vote.PERMIT
 
@@ -83,6 +85,37 @@ class QueuePolicy(QueueOrder, JobEnqueueable, Allocatable, Preemptive, Reclaimab
             result.deserved, result.capability, result.inqueue = account.deserved, account.capability, account.inqueue
             result.share, result.overused = self.share(account), self.is_overused(account)
             result.error = account.error
+        self._publish_limits()
+
+    def accounts_in(self, total: Resource) -> dict[str, Account]:
+        """Return new accounts for a cluster with these resources."""
+        return flat_accounts(self.session, total)
+
+    def most_allocatable(self, account: Account) -> Resource:
+        """Return what a queue may be allocated if no other queue competes."""
+        return account.capability
+
+    def _publish_limits(self) -> None:
+        """Publish the limits that would remain in a cluster of any size, for the queues that have waiting jobs."""
+        waiting = Roster.of(self.session.jobs).unplaced().values()
+        queues = [self.accounts[name] for name in {job.queue for job in waiting}]
+        limited = [one for one in queues if not one.queue.is_open or any(each.queue.capability for each in one.lineage)]
+        if not limited:
+            return
+        wanted = [one.request for one in limited] + [job.min_resources or EMPTY for job in waiting]
+        endless = Resource({name: UNLIMITED for each in wanted for name, _ in each.items()})
+        large = self.accounts_in(endless)
+        allocates, enqueues = self.option.enabled(Switch.ALLOCATABLE), self.option.enabled(Switch.JOB_ENQUEUED)
+
+        def ceiling(account: Account) -> Ceiling:
+            most = large[account.queue.name]
+            allocatable = self.most_allocatable(most) if allocates else endless
+            admissible = most.capability if enqueues else endless
+            return Ceiling(account.queue.name, allocatable, account.allocated, admissible, account.committed)
+
+        for account in limited:
+            closed = allocates and not account.queue.is_open
+            self.session.result.limits[account.queue.name] = QueueLimit(closed, tuple(map(ceiling, account.lineage)))
 
 
 def check_capability(account: Account, used: Resource, request: Resource) -> Hold | None:

@@ -11,22 +11,38 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from scheduler.api import volcano as api
+from scheduler.framework.pod_reasons import SCHEDULABLE, Wait
 from scheduler.volcano.model.resource import Resource
-from scheduler.volcano.model.result import INVALID_HIERARCHY, TOPOLOGY, Hold, JobResult, QueueResult, WaitingTask
+from scheduler.volcano.model.result import (
+    INVALID_HIERARCHY,
+    TOPOLOGY,
+    Hold,
+    JobResult,
+    QueueResult,
+    WaitingTask,
+)
 from scheduler.volcano.model.roster import QueueUsage, Sum
 from scheduler.volcano.model.task import TaskStatus
+from scheduler.volcano.nominations import unusable_nominations
 from scheduler.volcano.session.session import JobNotes
+from scheduler.volcano.session.tiers import PluginCallError
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
+    from collections.abc import Iterable, Mapping, Sequence
 
     from scheduler.volcano.model.job import Job
     from scheduler.volcano.model.task import Task
     from scheduler.volcano.session.session import Session
 
 _WAITING: Final = (TaskStatus.PENDING, TaskStatus.ALLOCATED, TaskStatus.PIPELINED)
-_SCHEDULABLE: Final = "Schedulable"
 _INVALID: Final = "InvalidPodGroup"
+_OBSTACLES: Final = {
+    _INVALID: Wait.INVALID_GROUP,
+    INVALID_HIERARCHY: Wait.QUEUE,
+    "NotEnoughTasks": Wait.GROUP,
+    "NotEnoughPodsOfTask": Wait.GROUP,
+}
+"""By the reason of a hold that makes a job invalid."""
 _READY: Final = api.PodGroupCondition(
     type=api.SCHEDULED, status="True", reason="tasks in gang are ready to be scheduled"
 )
@@ -58,11 +74,11 @@ def job_result(session: Session, job: Job) -> JobResult:
     faults = (hold.message for hold in holds if hold.stage == "error" or hold.reason == INVALID_HIERARCHY)
     error = job.error or next(faults, "")
     tasks = sorted((task for status in _WAITING for task in job.with_status(status)), key=lambda task: task.pod.name)
-    waiting = [_waiting_task(task, notes) for task in tasks]
+    waiting, obstacle = _waiting_tasks(session, job, tasks, notes) if tasks else ([], None)
     reasons = Counter(task.reason for task in waiting if task.status is TaskStatus.PENDING)
     causes = [*(hold.message for hold in holds if hold.limit in (TOPOLOGY, "search")), _first_fit_error(waiting)]
     summary = _summary(job, reasons, error or "; ".join(filter(None, causes)))
-    unready = 0 if job.is_ready() else max(job.min_member - job.ready_count - reasons[_SCHEDULABLE], 0)
+    unready = 0 if job.is_ready() else max(job.min_member - job.ready_count - reasons[SCHEDULABLE], 0)
     condition: api.PodGroupCondition | None
     if job.error:
         condition, phase = _unschedulable(_INVALID, job.error), job.phase
@@ -91,7 +107,54 @@ def job_result(session: Session, job: Job) -> JobResult:
         allocated=allocated,
         pending=pending,
         deferred=notes.deferred,
+        obstacle=_obstacle(holds) or obstacle,
+        priority=job.priority,
+        min_resources=job.min_resources,
     )
+
+
+def _waiting_tasks(
+    session: Session, job: Job, tasks: Sequence[Task], notes: JobNotes
+) -> tuple[list[WaitingTask], Wait | None]:
+    """Describe the tasks, and say what keeps the job from being ready whatever room it gets."""
+    stale = unusable_nominations(session, tasks)
+    described = {}
+    for task in tasks:
+        one = _waiting_task(task, notes)
+        if refusal := task.pod.shape.body.unsupported or session.nodes.refusal(task.pod):
+            one = replace(one, message=refusal, fit_error=refusal, refusal=refusal)
+        described[task] = replace(one, stale_nomination=task in stale, queue_gated=task.queue_gated)
+    placeable = session.order.tasks(task for task, one in described.items() if one.is_placeable)
+    try:  # No action asks whether a job is valid before it is enqueued.
+        invalid = session.tiers.check_valid(job) if job.is_pending() and not job.error else None
+        needed = set() if session.tiers.job_ready(job) else _needed(job, placeable)
+    except PluginCallError as exc:
+        invalid, needed = session.report(exc), set()
+    for rank, task in enumerate(placeable):
+        described[task] = replace(described[task], needed=task in (needed or ()), rank=rank)
+    return list(described.values()), _obstacle(filter(None, [invalid])) or (Wait.GROUP if needed is None else None)
+
+
+def _needed(job: Job, placeable: Sequence[Task]) -> set[Task] | None:
+    """Return tasks that would make a job ready, those of its roles' minimums first, or None if there are too few."""
+    missing = job.min_member - job.ready_count - job.count(TaskStatus.PIPELINED)
+    if missing >= len(placeable):
+        return set(placeable) if missing == len(placeable) else None
+    needed, roles = set(), Counter[str]()
+    for task in placeable:
+        if job.role_surplus(task.role) + roles[task.role] < 0:
+            needed.add(task)
+            roles[task.role] += 1
+    return needed.union([task for task in placeable if task not in needed][: max(missing - len(needed), 0)])
+
+
+def _obstacle(holds: Iterable[Hold]) -> Wait | None:
+    for hold in holds:
+        if hold.stage in ("valid", "error"):
+            return _OBSTACLES.get(hold.reason, Wait.SESSION_ERROR)
+        if hold.limit == "quota":
+            return Wait.QUOTA
+    return None
 
 
 def _waiting_task(task: Task, notes: JobNotes) -> WaitingTask:
@@ -102,7 +165,7 @@ def _waiting_task(task: Task, notes: JobNotes) -> WaitingTask:
         plugins = frozenset[str]() if isinstance(error, str) else error.plugins
         return WaitingTask(task.pod, task.status, api.UNSCHEDULABLE, text, fit_error=text, rejected_by=plugins)
     node = attempt.placement.node
-    reason, also = _SCHEDULABLE, ""
+    reason, also = SCHEDULABLE, ""
     if attempt.status is TaskStatus.PIPELINED:
         reason, also = api.UNSCHEDULABLE, "resource is released and "
     message = f"Pod {task.pod.key} can possibly be assigned to {node}, once {also}minAvailable is satisfied"
