@@ -127,7 +127,7 @@ class Picks:
         if values is None:
             return False
         if not values and candidate.entry.rules.parsed_attributes:
-            raise attribute_error(candidate.entry, name)
+            raise attribute_error(candidate, name)
         picks = self.by_claim[candidate.request.position[0]]
         earlier = [values_of(each.entry, name) or () for each in picks if each.request.is_among(constraint.requests)]
         if not earlier or not values:  # kube-scheduler 1.37 accepts an unreadable value only on the first device.
@@ -157,9 +157,11 @@ def is_readable(value: DeviceAttribute) -> bool:
     return value.is_single
 
 
-def attribute_error(entry: PoolDevice, name: str) -> AllocationError:
+def attribute_error(candidate: Candidate, name: str) -> AllocationError:
     """Return the error for a value that a constraint cannot read."""
-    return AllocationError(f"device {entry}: unsupported attribute value for {name}")
+    return AllocationError(
+        f"{candidate.request.where}: device {candidate.entry}: unsupported attribute value for {name}"
+    )
 
 
 def _values(attribute: DeviceAttribute, rules: Rules) -> tuple[Hashable, ...]:

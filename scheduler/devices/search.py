@@ -42,7 +42,7 @@ class Search(Walk):
         problem, outcome = allocator.solve(plan, self.node, self.views, self._tick)
         if outcome.culprit is not None:  # The error of a selector or a capacity is raised while it is evaluated again.
             (culprit,) = self._candidates([outcome.culprit])
-            raise attribute_error(culprit.entry, outcome.attribute) if outcome.attribute else constraint_error(culprit)
+            raise attribute_error(culprit, outcome.attribute) if outcome.attribute else constraint_error(culprit)
         if outcome.error:
             raise AllocationError(outcome.error)
         if outcome.picks is None and self.rejections is not None:

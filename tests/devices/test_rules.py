@@ -89,7 +89,7 @@ def test_a_constraint_ignores_build_metadata_from_1_38():
 def test_an_unreadable_value_is_an_error_from_1_38_once_it_is_reached(value, rules, explain):
     objects = with_values({"int": 1}, value)
     assert chosen(objects, constrained("match", 1), rules=rules, explain=explain) == ["a"]
-    with pytest.raises(AllocationError, match=f"device {DRIVER}/n/b: unsupported attribute value for {DRIVER}/x"):
+    with pytest.raises(AllocationError, match=f"request r: device {DRIVER}/n/b: unsupported attribute value"):
         chosen(objects, constrained("match"), rules=rules, explain=explain)
 
 

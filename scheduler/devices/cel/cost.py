@@ -52,7 +52,8 @@ _SORTS: Final = frozenset({"sort", "@sortByAssociatedKeys"})
 _URL_PARTS: Final = ("getScheme", "getHost", "getHostname", "getPort", "getEscapedPath", "getQuery")
 _CALLS: Final = {
     **dict.fromkeys(("matches", "find", "findAll", "format", "validate", "sum"), 4),
-    **dict.fromkeys(("ip", "isIP", "isCanonical", "cidr", "isCIDR", "masked", "containsIP", "containsCIDR"), 4),
+    **dict.fromkeys(("ip", "isIP", "isCanonical", "cidr", "isCIDR", "containsIP", "containsCIDR"), 4),
+    **dict.fromkeys(("masked", "isMask"), 4),
     **dict.fromkeys(("url", "isURL", *_URL_PARTS), 8),
 }
 """The slow functions, in multiples of an ordinary call into Python."""

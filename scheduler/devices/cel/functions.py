@@ -186,6 +186,7 @@ OVERLOADS: Final = (
     Overload(".ip", (CIDR,), IP, lambda cidr: cidr.address),
     Overload(".prefixLength", (CIDR,), _INT, lambda cidr: cidr.length),
     Overload(".masked", (CIDR,), CIDR, network.Cidr.masked),
+    Overload(".isMask", (CIDR,), "bool", lambda cidr: cidr == cidr.masked()),  # from Kubernetes 1.38
     Overload("url", (_STRING,), URL, urls.parse),
     Overload("isURL", (_STRING,), _BOOL, _succeeds(urls.check)),
     Overload(".getScheme", (URL,), _STRING, lambda url: url.scheme),

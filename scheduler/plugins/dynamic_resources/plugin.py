@@ -214,12 +214,12 @@ class DynamicResources(
     def pod_group_post_filter(self, failed: FailedGroup) -> GroupPostFilterResult:
         """Also give up the allocations that keep members off nodes, unless the group is confined to a placement.
 
-        As in kube-scheduler, it is an error if no member reached PreFilter.
+        As in kube-scheduler, it is an error if no member reached PreFilter, unless an unsupported field stopped one.
         """
         self.group_post_filter(failed.pods)
         if self._placements and failed.group.spec.scheduling_constraints is not None:
             return GroupPostFilterResult(unschedulable())
-        if not any(NAME in cycle.data for cycle in failed.cycles):
+        if not any(NAME in cycle.data or cycle.shape.body.unsupported for cycle in failed.cycles):
             raise PluginError(_NOT_PREPARED)
         for cycle in failed.cycles:
             attempt: Attempt | None = cycle.data.get(NAME)

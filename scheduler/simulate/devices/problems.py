@@ -17,7 +17,7 @@ from scheduler.simulate.world import key_of
 if TYPE_CHECKING:
     from collections.abc import Container, Iterable
 
-    from scheduler.api.devices import DeviceClass
+    from scheduler.api.devices import DeviceClass, ResourceClaim, ResourceSlice
     from scheduler.api.objects import Pod
     from scheduler.client.memory import MemoryCluster
     from scheduler.devices.rules import Rules
@@ -81,7 +81,9 @@ def claim_findings(cluster: MemoryCluster, ignored_schedulers: Container[str] = 
 def field_findings(cluster: MemoryCluster, rules: Rules) -> list[Finding]:
     """Return a finding for each unsupported field of slices, classes and claims, with the objects that use it."""
     users: dict[tuple[str, DeviceField], list[str]] = {}
-    for item in (*cluster.list(RESOURCE_SLICES), *cluster.list(DEVICE_CLASSES), *cluster.list(RESOURCE_CLAIMS)):
+    items: list[ResourceSlice | DeviceClass | ResourceClaim]
+    items = [*cluster.list(RESOURCE_SLICES), *cluster.list(DEVICE_CLASSES), *cluster.list(RESOURCE_CLAIMS)]
+    for item in items:
         for field in fields_of(item, rules):
             name = "/".join(filter(None, (item.metadata.namespace, item.metadata.name)))
             users.setdefault((type(item).__name__, field), []).append(name)

@@ -15,6 +15,10 @@ def test_other_arguments_have_no_overload(name, arguments):
         functions.invoke(name, arguments)
 
 
+NEWER = [".isMask"]
+"""The functions that the recorded release lacks. They have tests of their own."""
+
+
 def test_every_function_is_compared_with_kubernetes():
     text = "\n".join(corpus.EXPRESSIONS)
-    assert [name for name in functions.NAMES if name[0] != "@" and f"{name}(" not in text] == []
+    assert [name for name in functions.NAMES if name[0] != "@" and f"{name}(" not in text] == NEWER

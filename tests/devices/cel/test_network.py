@@ -1,6 +1,7 @@
 import pytest
 
 from scheduler.devices.cel.network import parse_address, parse_cidr
+from tests.devices.cel.corpus import evaluate
 
 
 @pytest.mark.parametrize(
@@ -17,3 +18,8 @@ def test_a_prefix_contains_addresses_of_its_family_only(cidr, address, contained
 def test_an_invalid_address_gives_the_reason(text, reason):
     with pytest.raises(ValueError, match=reason):
         parse_address(text)
+
+
+@pytest.mark.parametrize(("text", "expected"), [("10.1.0.0/16", True), ("10.1.0.1/16", False), ("::1/128", True)])
+def test_a_mask_has_no_host_bits(text, expected):
+    assert evaluate(f'cidr("{text}").isMask()') is expected

@@ -8,13 +8,13 @@ from scheduler.devices.allocator import Allocator
 from scheduler.devices.usage import HOLDS
 from scheduler.plugins.dynamic_resources import budget, evaluation
 from tests.cycle.rig import Clock
-from tests.fakes.devices import ClaimAccess, allocated, claim, device_class, gpus, resource_slice, user
+from tests.fakes.devices import FEATURE, ClaimAccess, allocated, claim, device_class, gpus, resource_slice, user
 from tests.gangs.rig import GangRig, machine, member
 
 
 class GpuRig(ClaimAccess, GangRig):
-    def __init__(self, *counts):
-        super().__init__()
+    def __init__(self, *counts, **options):
+        super().__init__(**options)
         self.put(*(machine(f"n{index}", 8) for index in range(len(counts))))
         self.store(device_class(), *(resource_slice(f"n{index}", gpus(count)) for index, count in enumerate(counts)))
 
@@ -41,6 +41,23 @@ async def test_a_peers_allocation_of_the_same_claim_is_no_conflict():
     await rig.step()
     assert set(rig.bound().values()) == {rig.devices("all")[0].partition("/")[0]}
     assert (sorted(rig.consumers("all")), rig.notes()) == (["g-0", "g-1", "g-2"], [])
+
+
+async def test_members_that_share_a_new_allocation_need_its_node_feature():
+    rig = GpuRig(0, 0, 0, release=(1, 38))
+    rig.put(machine("n1", 8).set("status.declaredFeatures", [FEATURE]))
+    rig.store(resource_slice("all", gpus(1), allNodes=True, skipNodeOperations=["*"]))
+    rig.gpu_gang("g", 3, shared="all")
+    await rig.run()
+    assert rig.bound() == dict.fromkeys(("g-0", "g-1", "g-2"), "n1")
+
+
+async def test_a_members_unsupported_field_is_not_hidden_by_an_error():
+    rig = GpuRig(1)
+    rig.group("g", 1)
+    rig.put(member("g-0").set("spec.workloadRef", {"name": "w"}))
+    await rig.run()
+    assert "workloadRef" in rig.condition("g-0").message
 
 
 async def test_an_allocation_that_keeps_the_gang_off_its_nodes_is_given_up():

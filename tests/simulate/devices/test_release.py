@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from scheduler.simulate.inputs.manifests import read_manifests
 from tests.simulate.devices.gpus import BASE, DRIVER, Manifest, Result, device_class, gpu_node, pod, template
 
 if TYPE_CHECKING:
@@ -52,6 +53,21 @@ def test_a_field_whose_gate_is_off_is_a_finding() -> None:
         "NotSimulated ResourceSlice a: uses skipNodeOperations, which needs the feature gate "
         "DRAOptionalNodeOperations, so its devices are not allocated"
     ]
+
+
+def test_a_snapshot_keeps_the_fields() -> None:
+    mapped = gpu_node("b", nodeAllocatableResources={"cpu": {"mapping": {"deviceMultiplier": "8"}}})
+    objects = [device_class(extendedResourceRequest={}), template(), *skipping_node(), *mapped, pod("p")]
+    assert Result(objects, "--snapshot s.tar.zst").status == 0
+    expected, result = Result(objects), Result([], "-f s.tar.zst")
+    assert len(expected.findings) == 3
+    assert (result.findings, result.nodes) == (expected.findings, {"p": None})
+
+
+def test_an_anonymized_class_keeps_no_capacity_name() -> None:
+    named = device_class(extendedResourceRequest={"capacity": {"requests": {"secret": "1"}}})
+    assert Result([named, *gpu_node("a")], "--snapshot s.tar.zst --anonymize").status == 0
+    assert "secret" not in repr(read_manifests(["s.tar.zst"]).objects)
 
 
 def test_the_explanation_names_the_feature_that_a_node_lacks() -> None:
