@@ -12,6 +12,7 @@ from scheduler.assembly.errors import ManifestError
 from scheduler.assembly.skew import ClusterVersion
 from scheduler.cli import remote
 from scheduler.cli.main import main
+from scheduler.cli.remote import asking
 from scheduler.client.auth import Connection
 from scheduler.remote.api_client import DecisionsClient, ForbiddenError, RefusedError
 from scheduler.remote.leader import NoSchedulerError, ReachError
@@ -259,7 +260,9 @@ def test_a_malformed_target_is_rejected(scheduler, capsys, line):
 
 @pytest.mark.parametrize("command", ["explain pod web-1", "pending"])
 @pytest.mark.parametrize(("release", "warns"), [((1, 34), False), ((1, 39), True)])
-def test_a_scheduler_that_is_older_than_its_cluster_causes_a_warning(scheduler, capsys, command, release, warns):
+def test_an_unsupported_cluster_version_is_a_warning(scheduler, capsys, monkeypatch, command, release, warns):
+    monkeypatch.setattr(remote, "asking", asking)
+    monkeypatch.setattr("scheduler.remote.api_client.DecisionsClient", lambda _requests: scheduler)
     overview = ClusterVersion("v1", "Upgrade Berth.", release).added_to(scheduler.decisions_known.overview())
     scheduler.decisions_known.overview = lambda: overview
     assert main(command.split()) == 0

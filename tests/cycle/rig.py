@@ -98,7 +98,7 @@ class Rig:
             "journal": journal,
         }
         if plugins:
-            state = ClusterState(gates.release)
+            state = ClusterState(gates.release) if gates else ClusterState()
             if not any(isinstance(plugin, BindPlugin) for plugin in plugins):
                 plugins = (*plugins, DefaultBinder(write))
             profiles = {PROFILE: profile_of(*plugins, **profile)}
