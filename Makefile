@@ -32,7 +32,7 @@ endif
 .DEFAULT_GOAL := help
 .PHONY: help run venv dev test check lint format types contracts unit conformance e2e tools cluster cluster-down kind \
 	bench bench-micro bench-previous sessions coverage lock manifests krew image clean \
-	test-all test-older prerequisites smoke chaos fuzz kind-down workloads outcomes gangs e2e-long node advice
+	test-all test-older test-next prerequisites smoke chaos fuzz kind-down workloads outcomes gangs e2e-long node advice
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "; print "usage: make TARGET [NAME=VALUE ...]\n"} \
@@ -81,6 +81,9 @@ test-older: $(VENV)/.dev ## the smoke suite on older API servers (KUBERNETES="1.
 	  echo "Kubernetes $$version"; \
 	  BERTH_E2E_KUBERNETES=$$version $(BIN)/pytest e2e/test_smoke.py e2e/test_watches.py -k "smoke or current" || exit; \
 	done
+
+test-next: $(VENV)/.dev ## on the next Kubernetes: the smoke suite, and Berth against its kube-scheduler (SEED=1)
+	BERTH_E2E_KUBERNETES=1.38 BERTH_E2E_SEED=$(SEED) $(BIN)/pytest e2e/test_smoke.py e2e/test_field_inventory.py e2e/test_next*.py
 
 smoke: $(VENV)/.run ## check the Berth that runs in the cluster of KUBECONFIG=FILE
 	@$(BIN)/python -m e2e.smoke --kubeconfig $(or $(CLUSTER),$(error name the cluster: make smoke KUBECONFIG=FILE))

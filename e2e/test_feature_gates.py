@@ -9,6 +9,7 @@ import pytest
 
 from e2e import tools
 from scheduler.config.features import SCHEDULER_GATES, known_gates
+from scheduler.version import BASE_RELEASE, Release
 
 ELSEWHERE = {
     "MatchLabelKeysInPodAffinity",
@@ -27,14 +28,20 @@ def printed(program: str, flag: str) -> str:
     return subprocess.run([tools.binary(program), flag], stdout=subprocess.PIPE, check=True, text=True).stdout
 
 
+def gates_in_help(program: str) -> dict[str, tuple[str, bool]]:
+    return {name: (stage, default == "true") for name, stage, default in _HELP.findall(printed(program, "--help"))}
+
+
+def switchable_gates(release: Release) -> dict[str, tuple[str, bool]]:
+    gates = known_gates(release).values()
+    return {gate.name: (gate.stage, gate.default) for gate in gates if gate.stage in ("ALPHA", "BETA")}
+
+
 @pytest.mark.usefixtures("with_help")
 def test_those_that_its_help_lists_are_the_same() -> None:
-    theirs = {
-        name: (stage, default == "true") for name, stage, default in _HELP.findall(printed("kube-scheduler", "--help"))
-    }
-    ours = {gate.name: (gate.stage, gate.default) for gate in known_gates().values() if gate.stage in ("ALPHA", "BETA")}
+    theirs = gates_in_help("kube-scheduler")
     assert len(theirs) > 100
-    assert ours == theirs
+    assert switchable_gates(BASE_RELEASE) == theirs
 
 
 @pytest.mark.usefixtures("oracle")
