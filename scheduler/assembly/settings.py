@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from scheduler.assembly.configuration import all_plugins, check_plugins, own_document, read_document, supported_gates
 from scheduler.config.bursts import EVENT_DELAY, INTERVAL
+from scheduler.config.ineffective import ineffective_settings
 from scheduler.config.load import load_config
 from scheduler.config.options import apply_flags
 from scheduler.config.recording import BYTES, RECORDS
@@ -103,7 +104,7 @@ def read_settings(
     """Build settings from kube-scheduler's flags, leaving Berth's own settings at their defaults.
 
     `namespace` must have `config` and `feature_gates`, and may have other kube-scheduler flags. `adjusted` modifies the
-    configuration before its plugins are validated. The resulting warnings concern feature gates.
+    configuration before its plugins are validated. Warnings concern feature gates and ignored settings.
 
     Raises ConfigError, FeatureGateError, OSError, or ValueError for a plugin that cannot be loaded.
     """
@@ -116,6 +117,7 @@ def read_settings(
     config, options = apply_flags(loaded, namespace)
     config = adjusted(config)
     check_plugins(config, gates=gates, registry=registry, source=source)
+    warnings += ineffective_settings(document, source)
     return Settings(
         config=config, options=options, registry=registry, document=document, source=source, warnings=tuple(warnings)
     )

@@ -124,3 +124,12 @@ def test_a_bad_file_is_refused_by_name(file: Callable[[str], str]) -> None:
     path = file("bogus: 1\n")
     with pytest.raises(ConfigError, match=path):
         read_settings(flags("--config", path))
+
+
+def test_a_setting_without_effect_is_among_the_warnings(tmp_path: Path) -> None:
+    path = tmp_path / "berth.yaml"
+    kind = "apiVersion: kubescheduler.config.k8s.io/v1, kind: KubeSchedulerConfiguration"
+    path.write_text(f"{{{kind}, percentageOfPlacementsToScore: 10}}")
+    assert read_settings(flags("--config", str(path))).warnings == (
+        f"{path}: percentageOfPlacementsToScore is ignored: Berth scores every placement",
+    )
