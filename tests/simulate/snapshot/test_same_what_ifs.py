@@ -84,10 +84,8 @@ def workload(kind: str, name: str, replicas: int, fields: list[str]) -> dict[str
     if kind in ("Job", "CronJob"):
         spec |= {"parallelism": replicas, "completions": 4, "completionMode": "Indexed"}
     else:
-        spec |= {
-            "replicas": replicas,
-            "selector": labels if kind == "ReplicationController" else {"matchLabels": labels},
-        }
+        spec["selector"] = labels if kind == "ReplicationController" else {"matchLabels": labels}
+        spec |= {} if kind == "DaemonSet" else {"replicas": replicas}
     if kind == "StatefulSet":
         spec["volumeClaimTemplates"] = [{"metadata": {"name": "data"}, "spec": CLAIM}]
     return manifest(API_VERSIONS[kind], kind, name, spec={"jobTemplate": {"spec": spec}} if kind == "CronJob" else spec)
