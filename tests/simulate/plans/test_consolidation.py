@@ -215,3 +215,14 @@ def test_the_checker_finds_each_violation() -> None:
     steps = [{"node": "a", "moves": [{"pod": "default/p", "to": "b"}]}]
     pods = [pod("p", "a", 4, PINNED), pod("q", "a"), pod("r", "b", 8)]
     assert violations(pods, [budget("all", 3)], steps) == {"annotation", "budget", "overcommitted", "not empty"}
+
+
+@pytest.mark.parametrize("release", ["1.37", "1.38"])
+def test_a_member_of_a_pod_group_can_move(run: Run, release: str) -> None:
+    spec = {"schedulingPolicy": {"basic": {}}}
+    metadata = {"namespace": "default", "name": "g"}
+    group = {"apiVersion": "scheduling.k8s.io/v1beta1", "kind": "PodGroup", "metadata": metadata, "spec": spec}
+    member = {"schedulingGroup": {"podGroupName": "g"}}
+    path = two_nodes(run, group, pod("moves", "a", spec=member), pod("stays", "b", spec=member))
+    plan = plan_of(run, path, "--feature-gates=GenericWorkload=true", f"--emulated-version={release}")
+    assert [move["to"] for move in plan["steps"][0]["moves"]] == ["b"]
