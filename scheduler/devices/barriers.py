@@ -15,9 +15,9 @@ if TYPE_CHECKING:
     from scheduler.api.node import Node
     from scheduler.devices.pools import PoolDevice, PoolView
     from scheduler.devices.requests import Request
-    from scheduler.devices.state import Devices
+    from scheduler.devices.selectors import SelectorCache
     from scheduler.devices.unsupported import DeviceField
-    from scheduler.devices.usage import PoolUses
+    from scheduler.devices.usage import PoolUses, Usage
 
 NODE_FEATURE: Final = SKIP_NODE_OPERATIONS.gate
 """What a node declares if its kubelet honors `skipNodeOperations`."""
@@ -46,14 +46,19 @@ def barred(view: PoolView, uses: PoolUses, node: Node) -> int:
 
 
 def field_in_the_way(
-    devices: Devices, requests: Sequence[Request], node: Node, views: Sequence[PoolView], tick: Callable[[], None]
+    requests: Sequence[Request],
+    node: Node,
+    views: Sequence[PoolView],
+    usage: Usage,
+    selectors: SelectorCache,
+    tick: Callable[[], None],
 ) -> DeviceField | None:
     """Return an unsupported field that withholds a device which one of the requests selects."""
     for view in views:
-        for field, entry in _withheld(view, devices.usage.of(view.id), node):
+        for field, entry in _withheld(view, usage.of(view.id), node):
             for request in requests:
                 try:
-                    if request.check_selectors(entry, node, devices.selectors, tick) is None:
+                    if request.check_selectors(entry, node, selectors, tick) is None:
                         return field
                 except AllocationError:
                     continue

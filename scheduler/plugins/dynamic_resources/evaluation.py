@@ -280,9 +280,10 @@ class Evaluation:
         try:
             tick()
             _, outcome = self.devices.allocator.solve(plan, node, views, tick)
-            failed = outcome.picks is None and not outcome.error
-            requests = [each.request for each in plan.criteria] if failed else ()
-            field = field_in_the_way(self.devices, requests, node, views, tick) if failed else None
+            field = None
+            if outcome.picks is None and not outcome.error:
+                requests = [each.request for each in plan.criteria]
+                field = field_in_the_way(requests, node, views, self.devices.usage, self.devices.selectors, tick)
         except UnusablePoolError:
             return Verdict.UNUSABLE_POOL if self.devices.rules.local_pool_errors else Verdict.ERROR, 0
         except AllocationError:
