@@ -7,9 +7,8 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from scheduler.api.type_names import KUBERNETES_GANGS
-from scheduler.app.periodic import every
 from scheduler.app.plugin_status import PluginStatus
-from scheduler.cycle.reasons import REVIEW_PERIOD, PodReasons
+from scheduler.cycle.reasons import PodReasons
 from scheduler.framework.backlog import Backlog
 from scheduler.operator.active_config import ActiveConfiguration
 from scheduler.operator.config_reload import follow
@@ -95,7 +94,7 @@ class Operators:
         if self._volcano is not None:
             self._volcano.lead(supervisor)
         supervisor.start(self._plugin_status.run(supervisor), "status of the plugins' objects")
-        supervisor.start(every(REVIEW_PERIOD, self._scheduler.lock.deferring(self._reasons.review)), "reasons of pods")
+        supervisor.start(self._reasons.run(), "reasons of pods")
         if KUBERNETES_GANGS in self._scheduler.group_schedulers:
             from scheduler.gangs.status import restore_conditions
 

@@ -114,7 +114,7 @@ class PermitGangs(GroupScheduler, abc.ABC):
 
     group_explainer_path = "scheduler.gangs.explain.permit:PermitExplainer"
     needs_finished_pods = False
-    name: str
+    name: ClassVar[str]
 
     @abc.abstractmethod
     def group_name(self, pod: PodInfo) -> str:

@@ -7,6 +7,7 @@ import math
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from scheduler.concurrency.suspension import with_checkpoints
 from scheduler.framework.pod_reasons import Wait
 
 if TYPE_CHECKING:
@@ -84,8 +85,8 @@ class Turns:
             kinds = {one.kind for one in applicants}
             self._passed_over = {kind: at for kind, at in self._passed_over.items() if kind in kinds}
         verdicts, self._asking = {}, {}
-        for one in sorted(applicants, key=self._place):
-            verdict = verdicts[one.key] = verdict_of(one)
+        for one in with_checkpoints(sorted(applicants, key=self._place)):
+            verdict = verdicts[one.key] = _admit(one)
             for pod in () if verdict.whole else (*one.gang[:1], *one.extras):
                 if pod.uid not in verdict.single:
                     self._asking[pod.uid] = started.get(pod.uid, now), one.kind
@@ -97,7 +98,7 @@ class Turns:
         return not one.nominated, behind, one.gated, -one.priority, (one.gang or one.extras)[0].created, one.key
 
 
-def verdict_of(applicant: Applicant) -> Verdict:
+def _admit(applicant: Applicant) -> Verdict:
     """Admit as much of an applicant as its quota takes after those that were admitted before."""
     if applicant.gang and (wait := applicant.admit(applicant.gang)):
         return Verdict(wait)

@@ -5,6 +5,7 @@ import pytest
 from scheduler.api.volcano import QUEUE_GATE
 from scheduler.client.errors import ApiError
 from scheduler.client.kinds import PODS
+from scheduler.contrib.capacity_scheduling.plugin import CapacityScheduling
 from scheduler.framework.node_requests import PATIENCE
 from scheduler.framework.pod_reasons import Wait
 from scheduler.volcano.kinds import POD_GROUPS, RESOURCE_QUOTAS
@@ -298,6 +299,30 @@ async def test_each_state(name):
     setup(rig, *arguments)
     assert await rig.tally() == expected
     await rig.scheduler.close()
+
+
+@pytest.mark.parametrize("kind", [IN_TREE_GANG, COSCHEDULING])
+async def test_among_many_pods_the_first_reason_is_right_without_a_survey(kind, monkeypatch):
+    monkeypatch.setattr("scheduler.cycle.reasons.FEW", 0)
+    rig = Waiting()
+    rig.reasons.review = lambda: None
+    rig.quota(3)
+    rig.gang(kind, "large", 4)
+    assert await rig.tally() == {QUOTA: 4}
+    rig.gang(kind, "small", 2)
+    assert await rig.tally() == {QUOTA: 4, ASKS: 2}
+    rig.gang(COSCHEDULING, "short", 1, 2)
+    rig.put(plain("a"), plain("b"))
+    assert await rig.tally() == {QUOTA: 5, ASKS: 3, GROUP: 1}
+
+
+async def test_a_failing_quota_plugin_is_logged_once_and_stops_nothing(monkeypatch, caplog):
+    monkeypatch.setattr(CapacityScheduling, "new_admission", lambda _self: 1 / 0)
+    rig = Waiting()
+    rig.quota(1)
+    rig.put(plain("a"), plain("b"))
+    assert await rig.tally() == {ASKS: 2}
+    assert caplog.text.count("failed to check its quota") == 1
 
 
 def test_the_states_cover_every_reason():

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from scheduler.api.volcano import GROUP_NAME, QUEUE_GATE
 from scheduler.client.errors import ApiError
 from scheduler.client.memory import MemoryCluster
 from scheduler.sdk import simulate
@@ -16,6 +17,7 @@ from tests.simulate.volcano.gangs import (
     manifest,
     node,
     pod,
+    queue,
     simulated,
     statuses,
     task,
@@ -30,6 +32,13 @@ if TYPE_CHECKING:
 def test_a_whole_gang_or_none_fits_beside_a_plain_pod(cpu: int, status: str) -> None:
     result = simulated(group("g", 2), pod("a", "g"), pod("b", "g"), pod("plain", cpu=cpu, schedulerName="any"))
     assert statuses(result) == {"plain": "Scheduled", "a": status, "b": status}
+
+
+def test_the_queue_gate_is_removed_within_the_capability() -> None:
+    gated = [pod(name, schedulingGates=[{"name": QUEUE_GATE}]) for name in "abc"]
+    gated = [with_meta(each, annotations={GROUP_NAME: "g", QUEUE_GATE: "true"}) for each in gated]
+    result = simulated(queue("q", capability={"cpu": 2}), group("g", queue="q"), *gated)
+    assert sorted(statuses(result).values()) == ["Gated", "Scheduled", "Scheduled"]
 
 
 def test_a_plain_pod_is_retried_after_a_session() -> None:
