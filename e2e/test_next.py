@@ -44,7 +44,12 @@ def ours(helm: Helm) -> dict[str, Outcome]:
 
 @pytest.fixture(scope="module")
 def ours_as_current(helm: Helm) -> dict[str, Outcome]:
-    with stage.control_plane(helm, ALL) as cluster, stage.running_berth(cluster, f"--emulated-version={stage.CURRENT}"):
+    """Berth requires the newer declared features on every release, so only disabling their plugin undoes that."""
+    pinned = f"--emulated-version={stage.CURRENT}"
+    with (
+        stage.control_plane(helm, DESIGNED) as cluster,
+        stage.running_berth(cluster, pinned, without="NodeDeclaredFeatures"),
+    ):
         return stage.play(cluster, DESIGNED)
 
 

@@ -5,6 +5,8 @@ from __future__ import annotations
 import dataclasses
 import json
 import re
+import subprocess
+import sys
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -13,7 +15,6 @@ from e2e import berth, chart, tools
 from e2e.controlplane import ControlPlane, Options, wait_until
 from e2e.next import device_cases, stage
 from e2e.next.case import Case
-from e2e.test_explain import run
 from e2e.test_feature_gates import gates_in_help, switchable_gates
 from scheduler.assembly.skew import parse_release
 
@@ -38,6 +39,11 @@ def next_only(name: str) -> Case:
     case.pool("a", device_cases.shared(memory={"value": "8Gi"}))
     case.user("user", "a gpu-0(memory=1Gi)", device_cases.asking({f"{case.driver}/memory": "1Gi"}))
     return case
+
+
+def simulate(*arguments: str) -> str:
+    command = [sys.executable, "-m", "scheduler", "simulate", *arguments]
+    return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True, cwd=berth.ROOT).stdout
 
 
 def test_the_feature_gates_are_those_of_its_kube_scheduler():
@@ -111,19 +117,19 @@ class TestOnOneServer:
         assert stage.summaries(stage.read(cluster.api, case)) == case.right
 
     def test_a_simulation_and_its_snapshot_take_the_release_of_the_server(self, cluster: ControlPlane, tmp_path: Path):
-        def placed(*arguments: str) -> int:
-            told = run(cluster.kubeconfig(), "simulate", *arguments, "-o", "json")
-            assert told.returncode == 0, told.stderr
-            return sum(bool(decision["node"]) for decision in json.loads(told.stdout)["decisions"])
+        def placed(*arguments: str) -> bool:
+            decisions = json.loads(simulate(*arguments, "-o", "json"))["decisions"]
+            assert len(decisions) == 1
+            return bool(decisions[0]["node"])
 
         case, snapshot = next_only("simulated"), str(tmp_path / "cluster.tar.zst")
         stage.create(cluster, [case])
         cluster.api.create_all(step.body for step in case.steps if step.body)
-        saved = run(cluster.kubeconfig(), "simulate", "--from-cluster", "--snapshot", snapshot, "--anonymize")
-        assert saved.returncode == 0, saved.stderr
-        assert placed("--from-cluster") == 1
-        assert placed("-f", snapshot) == 1
-        assert placed("-f", snapshot, f"--emulated-version={stage.CURRENT}") == 0
+        live = ("--from-cluster", f"--kubeconfig={cluster.kubeconfig()}")
+        simulate(*live, "--snapshot", snapshot, "--anonymize")
+        assert placed(*live)
+        assert placed("-f", snapshot)
+        assert not placed("-f", snapshot, f"--emulated-version={stage.CURRENT}")
 
 
 def test_a_running_berth_follows_an_upgrade_of_the_server(helm: chart.Helm):

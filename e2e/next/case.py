@@ -80,7 +80,8 @@ class Case:
             self.objects.append(device_class)
         made = devices.pool(self.driver, name or on or "network", 0, node=on and self.node_name(on))
         made["spec"]["pool"]["resourceSliceCount"] = slices
-        made["spec"] |= {"devices": [{"name": f"{name or 'gpu'}-{n}", **one} for n, one in enumerate(offered)], **spec}
+        named = [{"name": f"{name or 'gpu'}-{n}", **one} for n, one in enumerate(offered)]
+        made["spec"] |= {"devices": named or None, **spec}
         self.objects.append(made)
 
     def running(self, name: str, on: str, right: str = "", *, namespace: str = "", **spec: Any) -> Object:

@@ -52,7 +52,7 @@ def _skipped_operations() -> Iterator[Case]:
     case.user("both", "a lean-0(skip=NodeUnprepareResources) plain-0", {"count": 2})
     yield case
 
-    case = Case("skip-falls-back-to-another-device")
+    case = Case("skip-falls-back-to-another-device", changed=False)
     case.node("a")
     case.pool("a", {}, name="lean", skipNodeOperations=["*"])
     case.pool("a", {}, name="plain")
@@ -83,7 +83,10 @@ def _lists() -> Iterator[Case]:
         case = Case(name)
         case.node("a")
         case.pool("a", *({"attributes": {"cell": value}} for value in values))
-        case.user("first", right, {"count": count}, constraints=[{constraint: f"{case.driver}/cell"}])
+        constraints = [{constraint: f"{case.driver}/cell"}]
+        case.user("first", right, {"count": count}, constraints=constraints)
+        if right == PENDING:  # Shows that the lists are understood, and that only the last device was in the way.
+            case.user("fewer", "a gpu-0 gpu-1", {"count": count - 1}, constraints=constraints)
         return case
 
     def ints(*lists: list[int]) -> list[Object]:

@@ -47,7 +47,7 @@ def _groups() -> Iterator[Case]:
         metadata = {"name": "group", "namespace": name}
         case.objects.append({"apiVersion": GROUPS, "kind": "PodGroup", "metadata": metadata, "spec": spec})
         member = {"priorityClassName": of_member, "schedulingGroup": {"podGroupName": "group"}}
-        case.pod("member", right, size=2, wakes=evicts, only="", **member)
+        case.pod("member", right, size=2, wakes=evicts, **member)
         return case
 
     yield group("group-never-with-a-member-that-preempts", PATIENT, URGENT, ERROR)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
@@ -38,6 +39,8 @@ _STORED = (
 )
 """Gates that only the API server gets, so that it stores their fields."""
 _ADMIN_ACCESS = "resource.kubernetes.io/admin-access"
+_SPELLINGS = re.compile(r'(?<=requested both )(as "[^"]+") and (as "[^"]+")')
+"""kube-scheduler names the two in the order of a Go map, which is random."""
 _DECISION_SECONDS = 180.0
 _WAKING_SECONDS = 40.0
 """Above the longest backoff, and far below the five minutes after which every pod is tried again."""
@@ -92,9 +95,12 @@ def start_kube_scheduler(cluster: ControlPlane) -> None:
     cluster.start_kube_scheduler({"profiles": berth.configuration()["profiles"]})
 
 
-def running_berth(cluster: ControlPlane, *flags: str) -> berth.Berth:
-    """Return Berth with the gates that kube-scheduler has."""
-    return berth.Berth(cluster, f"--feature-gates={GANGS}=true", *flags)
+def running_berth(cluster: ControlPlane, *flags: str, without: str = "") -> berth.Berth:
+    """Return Berth with the gates that kube-scheduler has. `without` is a plugin to disable."""
+    config = berth.configuration()
+    if without:
+        config["profiles"][0]["plugins"] = {"multiPoint": {"disabled": [{"name": without}]}}
+    return berth.Berth(cluster, f"--feature-gates={GANGS}=true", *flags, config=config)
 
 
 def play(cluster: ControlPlane, cases: Sequence[Case]) -> dict[str, Outcome]:
@@ -150,7 +156,8 @@ def _end(api: ApiClient, case: Case, name: str) -> End:
     allocations = [_comparable(claim["status"]["allocation"]) for claim in used if "allocation" in claim["status"]]
     if "nodeName" not in pod["spec"]:
         condition = _condition(pod)
-        return End(condition.get("reason", "undecided"), condition.get("message", ""), allocations)
+        message = _SPELLINGS.sub(lambda found: " and ".join(sorted(found.groups())), condition.get("message", ""))
+        return End(condition.get("reason", "undecided"), message, allocations)
     results = [_shown(result) for allocation in allocations for result in allocation["devices"]["results"]]
     return End(" ".join([pod["spec"]["nodeName"].removeprefix(case.node_name("")), *results]), "", allocations)
 
