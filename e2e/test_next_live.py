@@ -126,7 +126,7 @@ class TestOnOneServer:
         stage.create(cluster, [case])
         cluster.api.create_all(step.body for step in case.steps if step.body)
         live = ("--from-cluster", f"--kubeconfig={cluster.kubeconfig()}")
-        simulate(*live, "--snapshot", snapshot, "--anonymize")
+        simulate(*live, "--snapshot", snapshot)
         assert placed(*live)
         assert placed("-f", snapshot)
         assert not placed("-f", snapshot, f"--emulated-version={stage.CURRENT}")
