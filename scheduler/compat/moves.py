@@ -167,6 +167,7 @@ MODULES: Final = {
     "scheduler.plugins.devices_pending": "scheduler.plugins.dynamic_resources",
     "scheduler.plugins.volumezone.topology": "scheduler.framework.vector.volume_topology",
     "scheduler.queue.parked": "scheduler.queue.unschedulable",
+    "scheduler.volcano.nominations": "scheduler.volcano.session.nominations",
 }
 """Old module path -> current path."""
 

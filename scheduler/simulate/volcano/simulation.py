@@ -37,9 +37,9 @@ from scheduler.volcano.explain.explainer import GroupExplainer
 from scheduler.volcano.kinds import POD_GROUPS, QUEUES
 from scheduler.volcano.model.result import SessionResult
 from scheduler.volcano.model.task import job_key
-from scheduler.volcano.nominations import new_nomination
 from scheduler.volcano.reasons import pods_to_ungate
 from scheduler.volcano.runner import VolcanoRunner, runner_of
+from scheduler.volcano.session.nominations import new_nomination
 
 if TYPE_CHECKING:
     from collections import Counter

@@ -11,7 +11,7 @@ from scheduler.volcano.actions.eviction import NEVER, VictimPool, evict_for, sta
 from scheduler.volcano.actions.screen import Room, Screen
 from scheduler.volcano.actions.search import ERROR_CACHE, NodeSearch
 from scheduler.volcano.model.task import TaskStatus
-from scheduler.volcano.nominations import STALE_NOMINATION, is_stale, victims_leaving
+from scheduler.volcano.session.nominations import STALE_NOMINATION, is_stale, victims_leaving
 from scheduler.volcano.session.statement import Statement
 
 if TYPE_CHECKING:

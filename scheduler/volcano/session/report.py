@@ -23,7 +23,7 @@ from scheduler.volcano.model.result import (
 )
 from scheduler.volcano.model.roster import QueueUsage, Sum
 from scheduler.volcano.model.task import TaskStatus
-from scheduler.volcano.nominations import unusable_nominations
+from scheduler.volcano.session.nominations import unusable_nominations
 from scheduler.volcano.session.session import JobNotes
 from scheduler.volcano.session.tiers import PluginCallError
 

@@ -11,8 +11,8 @@ from scheduler.concurrency.suspension import with_checkpoints
 from scheduler.framework.node_requests import ADMITTED
 from scheduler.framework.pod_reasons import UNSCHEDULABLE, Wait
 from scheduler.volcano.model.result import JobResult, changed_keys
-from scheduler.volcano.nominations import new_nomination
 from scheduler.volcano.reasons import wait_of, wait_of_skipped
+from scheduler.volcano.session.nominations import new_nomination
 from scheduler.volcano.status.lanes import Lanes
 from scheduler.volcano.status.patching import timestamp
 

@@ -3,7 +3,7 @@
 import pytest
 
 from scheduler.client.kinds import PODS
-from scheduler.volcano.nominations import STALE_NOMINATION
+from scheduler.volcano.session.nominations import STALE_NOMINATION
 from scheduler.volcano.status.reporter import StatusReporter
 from tests.builders import node, pod
 from tests.cycle.group.rig import PREEMPTING, GroupRig, member
