@@ -26,8 +26,13 @@ def test_the_page_names_every_emulated_scheduler():
     assert set(re.findall(r"kube-scheduler (v\d[\w.-]+\d)", page)) == set(SCHEDULER_VERSIONS.values())
 
 
-def test_the_page_lists_exactly_the_unsupported_fields():
-    rows = [line.split("|") for line in section(PAGE, "Unsupported fields").splitlines() if line.startswith("|")]
-    listed = {name for row in rows for name in re.findall(r"`(\w+)`", row[2])}
+def test_the_pages_list_exactly_the_unsupported_fields():
+    listed = {
+        name
+        for page, column in ((PAGE, 2), ("devices.md", 1))
+        for line in section(page, "Unsupported fields").splitlines()
+        if line.startswith("|")
+        for name in re.findall(r"`(\w+)`", line.split("|")[column])
+    }
     types = inventory().types.values()
     assert listed == {name for fields in types for name, field in fields.items() if field.mark == UNSUPPORTED}
