@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import math
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from scheduler.api.volcano import PENDING
 from scheduler.framework.node_requests import ADMITTED, Applicant, Turns, Verdict
@@ -18,12 +19,28 @@ if TYPE_CHECKING:
     from scheduler.cache.pods import PodInfo
     from scheduler.volcano.model.result import JobResult, QueueLimit, SessionResult, SkippedJob, WaitingTask
 
+_LIFETIME: Final = 60.0
+"""Seconds for which verdicts stand if nothing changes. After that, it may be other pods' turn."""
 _SKIPPED: Final = {
     "PodGroupNotFound": Wait.GROUP,
     "InvalidPodGroup": Wait.INVALID_GROUP,
     "QueueNotFound": Wait.QUEUE,
     "InvalidQueue": Wait.QUEUE,
 }
+
+
+class _Known(NamedTuple):
+    job: JobResult
+    applicant: Applicant | None
+    inputs: object
+
+
+def _inputs(job: JobResult, applicant: Applicant | None) -> object:
+    """Return what a job's verdict depends on. A renewed message or a written condition leaves it equal."""
+    if applicant is None:
+        return None
+    pods = [[(pod.uid, pod.shape, pod.usage.requests) for pod in part] for part in (applicant.gang, applicant.extras)]
+    return job.queue, job.phase, job.min_resources, job.priority, applicant.nominated, applicant.gated, pods
 
 
 def wait_of(task: WaitingTask, verdict: Verdict) -> Wait:
@@ -48,20 +65,27 @@ class Verdicts:
         self._asked: dict[str, Resource] = {}
         """By queue, the requests that were admitted in it and below it."""
         self._refused: dict[Hashable, Wait] = {}
-        self._applicants: dict[str, tuple[JobResult, Applicant | None]] = {}
+        self._known: dict[str, _Known] = {}
+        self._judged: dict[str, Verdict] = {}
+        self._judged_at = -math.inf
 
     def of(self, result: SessionResult, now: float) -> dict[str, Verdict]:
         """Return a verdict for each job with waiting pods that a queue's limit or an obstacle applies to."""
-        self._limits, self._asked, self._refused = result.limits, {}, {}
-        known, self._applicants = self._applicants, {}
-        verdicts = {}
+        before, self._known = self._known, {}
+        obstacles, changed = {}, result.limits != self._limits or now - self._judged_at >= _LIFETIME
         for key, job in result.jobs.items():
             if job.waiting and job.obstacle is not None:
-                verdicts[key] = Verdict(job.obstacle)
+                obstacles[key] = Verdict(job.obstacle)
             elif job.waiting and job.queue in result.limits:
-                old = known.get(key)
-                self._applicants[key] = old if old is not None and old[0] is job else (job, self._applicant(job))
-        return verdicts | self._turns.judge((one for _, one in self._applicants.values() if one is not None), now)
+                known = old = before.get(key)
+                if known is None or known.job is not job:
+                    known = _Known(job, applicant := self._applicant(job), _inputs(job, applicant))
+                    changed = changed or old is None or old.inputs != known.inputs
+                self._known[key] = known
+        if changed or len(before) != len(self._known):
+            self._limits, self._asked, self._refused, self._judged_at = result.limits, {}, {}, now
+            self._judged = self._turns.judge(filter(None, (one.applicant for one in self._known.values())), now)
+        return self._judged | obstacles
 
     def _applicant(self, job: JobResult) -> Applicant | None:
         """Return the pending tasks. The queue's usage has those that hold room in the session."""

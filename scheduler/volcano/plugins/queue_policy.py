@@ -102,8 +102,8 @@ class QueuePolicy(QueueOrder, JobEnqueueable, Allocatable, Preemptive, Reclaimab
         limited = [one for one in queues if not one.queue.is_open or any(each.queue.capability for each in one.lineage)]
         if not limited:
             return
-        wanted = [one.request for one in limited] + [job.min_resources or EMPTY for job in waiting]
-        endless = Resource({name: UNLIMITED for each in wanted for name, _ in each.items()})
+        wanted = [one.request for one in limited] + [job.min_resources for job in waiting if job.is_pending()]
+        endless = Resource({name: UNLIMITED for each in filter(None, wanted) for name, _ in each.items()})
         large = self.accounts_in(endless)
         allocates, enqueues = self.option.enabled(Switch.ALLOCATABLE), self.option.enabled(Switch.JOB_ENQUEUED)
 
