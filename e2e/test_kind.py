@@ -11,13 +11,13 @@ import pytest
 import yaml
 
 from e2e import smoke, tools
-from e2e.controlplane import ControlPlane, HollowKubelet, Options
 from e2e.kind.__main__ import CONFIG, main
 from e2e.test_tools import program
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
     from pathlib import Path
+
+    from e2e.controlplane import ControlPlane
 
 pytestmark = pytest.mark.timeout(300)
 
@@ -61,15 +61,6 @@ class Workstation:
 
     def run(self, *arguments: str) -> int:
         return main([*arguments, "--dir", str(self.folder)])
-
-
-@pytest.fixture(scope="module")
-def complete_cluster() -> Iterator[ControlPlane]:
-    """One for the whole file: each test installs over what the last one left."""
-    with ControlPlane(Options(kube_controller_manager=True, kube_scheduler=True)) as cluster:
-        cluster.add_nodes(3)
-        with HollowKubelet(cluster.api):
-            yield cluster
 
 
 @pytest.fixture

@@ -7,6 +7,7 @@ import json
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from http import HTTPStatus
 from typing import TYPE_CHECKING, Any, TypeVar
 from urllib.parse import quote, urlencode, urlsplit
 
@@ -208,3 +209,14 @@ def _error(code: int, data: bytes) -> ApiError:
     except ValueError:
         status = {"message": data.decode(errors="replace").strip()}
     return ApiError(code, status.get("reason") or http.client.responses.get(code, ""), status.get("message") or "")
+
+
+def knows_class(write: Callable[[Object], object], item: Object) -> bool:
+    """Write an object. Return False if admission refuses it because it has not seen its PriorityClass yet."""
+    try:
+        write(item)
+    except ApiError as error:
+        if error.code == HTTPStatus.FORBIDDEN and "no PriorityClass" in str(error):
+            return False
+        raise
+    return True

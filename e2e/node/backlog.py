@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from e2e import smoke
-from e2e.controlplane.api import ApiError
+from e2e.controlplane.api import knows_class
 from e2e.node import checks
 from e2e.node.cluster import NODE, is_ready
 
@@ -56,17 +56,7 @@ def add_preemptor(cluster: Cluster, name: str) -> None:
     api = cluster.plane.api
     api.apply(_object("scheduling.k8s.io/v1", "PriorityClass", _PRIORITY_CLASS, value=1000))
     pod = _object("v1", "Pod", name, spec=_spec() | {"schedulerName": "berth", "priorityClassName": _PRIORITY_CLASS})
-
-    def created() -> bool:
-        try:
-            api.create(pod)
-        except ApiError as error:
-            if "no PriorityClass" not in str(error):
-                raise
-            return False
-        return True
-
-    cluster.wait("admission has seen the PriorityClass", created)
+    cluster.wait("admission has seen the PriorityClass", lambda: knows_class(api.create, pod))
 
 
 def wait_until_admitted(cluster: Cluster, name: str) -> Object:

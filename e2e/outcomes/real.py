@@ -7,12 +7,11 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from functools import partial
-from http import HTTPStatus
 from typing import TYPE_CHECKING, TypeVar
 
 from e2e import tools
 from e2e.controlplane import ControlPlane, HollowKubelet, Options, wait_until
-from e2e.controlplane.api import ApiError
+from e2e.controlplane.api import knows_class
 from e2e.outcomes.record import Record
 from e2e.outcomes.scenario import DRAIN, NODE_LOSS
 from e2e.outcomes.settle import TIMEOUT, Settler, is_refused
@@ -184,17 +183,7 @@ def _bind(api: ApiClient, workloads: Sequence[Workload]) -> bool:
 
 def _apply(api: ApiClient, item: Object) -> None:
     """Apply an object. A bare pod waits until admission has seen its PriorityClass."""
-
-    def is_final() -> bool:
-        try:
-            api.apply(item)
-        except ApiError as error:
-            if error.code == HTTPStatus.FORBIDDEN and "no PriorityClass" in str(error):
-                return False
-            raise
-        return True
-
-    wait_until("admission to see the PriorityClass", is_final, timeout=TIMEOUT)
+    wait_until("admission to see the PriorityClass", lambda: knows_class(api.apply, item), timeout=TIMEOUT)
 
 
 def _close_node(api: ApiClient, scenario: Scenario, kubelet: _Kubelet) -> None:
