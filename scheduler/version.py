@@ -19,6 +19,6 @@ def release_text(release: Release) -> str:
     return ".".join(map(str, release))
 
 
-def emulated_for(server: Release) -> Release:
-    """Return the release that Berth emulates on a server: the nearest one, or the base for an unknown (empty) one."""
-    return max((release for release in RELEASES if release <= server), default=BASE_RELEASE)
+def emulated_for(server: Release, pinned: Release = ()) -> Release:
+    """Return the release that Berth emulates: `pinned`, or else the nearest to the server's, or the base if unknown."""
+    return pinned or max((release for release in RELEASES if release <= server), default=BASE_RELEASE)

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from scheduler.assembly.configuration import all_plugins, check_plugins, own_document, read_document, supported_gates
 from scheduler.config.bursts import EVENT_DELAY, INTERVAL
+from scheduler.config.flags import pinned_release
 from scheduler.config.ineffective import ineffective_settings
 from scheduler.config.load import load_config
 from scheduler.config.options import apply_flags
@@ -108,8 +109,7 @@ def read_settings(
 
     Raises ConfigError, FeatureGateError, OSError, or ValueError for a plugin that cannot be loaded.
     """
-    release = getattr(namespace, "emulated_version", None) or BASE_RELEASE
-    gates, warnings = supported_gates(namespace.feature_gates or (), release)
+    gates, warnings = supported_gates(namespace.feature_gates or (), pinned_release(namespace) or BASE_RELEASE)
     registry = all_plugins()
     source = namespace.config or ""
     document = read_document(source)

@@ -78,7 +78,7 @@ async def read_version(session: Session, emulated: Release = (), *, within: floa
             warning=f"The cluster's version could not be read ({exc}). "
             f"Berth decides as kube-scheduler {ours} does; other releases may choose other nodes."
         )
-    emulated = emulated or emulated_for(release)
+    emulated = emulated_for(release, emulated)
     if release == emulated:
         return ClusterVersion(info.git_version, release=release)
     emulation = "" if release == built else f" (emulating {release_text(release)})"
@@ -152,4 +152,4 @@ class VersionMonitor:
             self.on_change()
 
     def _wanted(self, version: ClusterVersion) -> Release:
-        return self.pinned or emulated_for(version.release)
+        return emulated_for(version.release, self.pinned)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from scheduler.cli.errors import warn
-from scheduler.config.flags import emulated_release
+from scheduler.config.flags import emulated_release, pinned_release
 from scheduler.version import RELEASES, Release, emulated_for, release_text
 
 if TYPE_CHECKING:
@@ -27,11 +27,6 @@ def add_gate_flags(
     )
 
 
-def pinned_release(flags: argparse.Namespace) -> Release:
-    """Return the value of --emulated-version, or an empty release."""
-    return getattr(flags, "emulated_version", None) or ()  # Released callers pass a namespace without it.
-
-
 def read_gates(flags: argparse.Namespace, of_input: Release = ()) -> FeatureGates:
     """Return the gates for --emulated-version or else for the input's release, and print their warnings.
 
@@ -39,7 +34,7 @@ def read_gates(flags: argparse.Namespace, of_input: Release = ()) -> FeatureGate
     """
     from scheduler.assembly.configuration import supported_gates
 
-    gates, warnings = supported_gates(flags.feature_gates or (), pinned_release(flags) or emulated_for(of_input))
+    gates, warnings = supported_gates(flags.feature_gates or (), emulated_for(of_input, pinned_release(flags)))
     for warning in warnings:
         warn(warning)
     return gates

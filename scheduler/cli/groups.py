@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING, Final, TypeVar
 
 from scheduler.cli import local_profile, remote, room_offer
 from scheduler.cli.errors import FAILED, OK, complain, note, warn
-from scheduler.cli.gates import pinned_release, read_gates
+from scheduler.cli.gates import read_gates
+from scheduler.config.flags import pinned_release
 from scheduler.config.volcano.types import DEFAULT_SCHEDULER_NAME
 from scheduler.escaping import escape_message
 

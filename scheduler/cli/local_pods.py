@@ -11,7 +11,7 @@ from scheduler.assembly.configuration import all_plugins
 from scheduler.assembly.errors import ManifestError
 from scheduler.cli import groups, remote
 from scheduler.cli.errors import note, warn
-from scheduler.cli.gates import pinned_release
+from scheduler.config.flags import pinned_release
 from scheduler.config.load import default_config
 from scheduler.config.volcano.types import DEFAULT_SCHEDULER_NAME as VOLCANO
 from scheduler.explain.explanation import attributed, explain
@@ -93,7 +93,7 @@ async def _read(flags: argparse.Namespace, local: LocalConfig) -> tuple[list[Mod
         warn(found.version.warning)
     for text in (*found.notes, *notes):
         note(text)
-    gates = local.gates.at(pinned or emulated_for(found.version.release))
+    gates = local.gates.at(emulated_for(found.version.release, pinned))
     return [*found.objects, *declared], local._replace(gates=gates)
 
 

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from scheduler.cli.gates import add_gate_flags, pinned_release, read_gates
+from scheduler.cli.gates import add_gate_flags, read_gates
+from scheduler.config.flags import pinned_release
 
 if TYPE_CHECKING:
     import argparse

@@ -86,6 +86,11 @@ def emulated_release(text: str) -> Release:
     return known[name]
 
 
+def pinned_release(flags: argparse.Namespace) -> Release:
+    """Return the value of --emulated-version, or an empty release."""
+    return getattr(flags, "emulated_version", None) or ()  # Released callers pass a namespace without it.
+
+
 class _List(argparse.Action):
     """Comma-separated values; each further use of the flag adds to them."""
 

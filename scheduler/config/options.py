@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from scheduler.config.errors import ConfigError, FieldError, invalid, plain
 from scheduler.config.features import FeatureGates
+from scheduler.config.flags import pinned_release
 from scheduler.config.validation import validate_leader_election
 from scheduler.version import BASE_RELEASE, Release
 
@@ -84,8 +85,7 @@ class Options(msgspec.Struct, frozen=True, kw_only=True):
 
 def gates_from_flags(namespace: argparse.Namespace) -> FeatureGates:
     """The feature gates of the command line. Raises FeatureGateError; `load_config` needs them first."""
-    release = getattr(namespace, "emulated_version", None) or BASE_RELEASE
-    return FeatureGates.parse(*(namespace.feature_gates or ()), release=release)
+    return FeatureGates.parse(*(namespace.feature_gates or ()), release=pinned_release(namespace) or BASE_RELEASE)
 
 
 def apply_flags(

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from scheduler.devices.usage import PoolUses, Usage
 
 NODE_FEATURE: Final = SKIP_NODE_OPERATIONS.gate
-"""What a node declares if its kubelet honors `skipNodeOperations`."""
+"""The feature that a node declares if its kubelet honors `skipNodeOperations`."""
 
 
 def has_node_feature(node: Node) -> bool:

@@ -16,7 +16,7 @@ _TURN_NOTE: Final = " (it asks for no node, because the pods that wait ahead of 
 
 
 class Wait(enum.Enum):
-    """What a pending pod waits for."""
+    """The state in which a pending pod waits."""
 
     ROOM = enum.auto()
     """Room on a node, or a limit that grows with the cluster, such as a queue's share."""

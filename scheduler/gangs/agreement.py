@@ -1,4 +1,4 @@
-"""What the members of a PodGroup must have in common (validatePodGroup in schedule_one_podgroup.go)."""
+"""Checks that the members of a PodGroup agree (validatePodGroup in schedule_one_podgroup.go)."""
 
 from __future__ import annotations
 

@@ -146,7 +146,7 @@ class ShadowService:
         version = await read_version(session, pinned)
         if version.warning:
             log.warning("%s", version.warning)
-        release = pinned or emulated_for(version.release)
+        release = emulated_for(version.release, pinned)
         try:
             self._settings = self._settings.with_gates_of(release)
         except FeatureGateError as exc:

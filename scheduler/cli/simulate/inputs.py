@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
-from scheduler.cli.gates import pinned_release
 from scheduler.cli.simulate.flags import VOLCANO_NAME
+from scheduler.config.flags import pinned_release
 
 if TYPE_CHECKING:
     import argparse

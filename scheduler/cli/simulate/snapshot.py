@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from scheduler.cli.errors import OK, note, warn
-from scheduler.cli.gates import pinned_release
+from scheduler.config.flags import pinned_release
 
 if TYPE_CHECKING:
     import argparse

@@ -60,7 +60,7 @@ class LocalInput:
         read_manifests(paths, over=manifests)
         if cluster is not None and paths:
             add_described(manifests, *cluster)
-        self.release = emulated or emulated_for(manifests.release)
+        self.release = emulated_for(manifests.release, emulated)
         self._reserved = [] if paths else manifests.reserved
         if self._reserved:
             manifests.notes.remove(RESERVATIONS_IGNORED)

@@ -116,7 +116,7 @@ class JobResult(msgspec.Struct, frozen=True, kw_only=True):
     deferred: bool = False
     """Whether the caller excluded it from an action, so that the messages may lack the real obstacle."""
     obstacle: Wait | None = None
-    """What its pods wait for, if that is neither room nor a queue's limit."""
+    """The state of its waiting pods, if the cause is neither room nor a queue's limit."""
     priority: int = 0
     min_resources: Resource | None = None
 
@@ -149,7 +149,7 @@ class QueueResult(msgspec.Struct):
 
 
 class Ceiling(msgspec.Struct, frozen=True):
-    """What a queue and its descendants could take in a cluster of any size, and what they have after the last action.
+    """A queue's limits in a cluster of any size, and its usage after the last action, including its descendants.
 
     `allocatable` limits `allocated` when tasks are placed. `admissible` limits `committed` when groups are enqueued.
     """

@@ -45,7 +45,7 @@ class Account:
 
     @property
     def committed(self) -> Resource:
-        """What counts against the capability when another group is enqueued."""
+        """The resources that count against the capability when another group is enqueued."""
         return self.allocated + self.inqueue - self.elastic
 
     @property
